@@ -2,7 +2,7 @@
 import { availableParallelism, totalmem } from 'node:os'
 import react from '@vitejs/plugin-react'
 import { defineConfig } from 'vitest/config'
-import { platformTags } from './src/testing/platform/needs.ts'
+import { platformTags } from '#testing/platform/needs.ts'
 
 const WORKER_BYTES = 1.2e9
 /** Tests spend half their time waiting for timers and child processes. */

@@ -1,7 +1,7 @@
 // Compares Swarmdeck with tar and zstd at backing up a 1 GB volume over SSH, both with unlimited bandwidth and
 // at 100 Mbit/s. Also compares the CPU time of encrypted and plain backups and restores.
 // Set BENCH_BACKUP_MB to try another volume size. Such a run does not overwrite results/backup.md.
-import '../src/main/core/platform/v8MemoryFlags.ts'
+import '#core/platform/v8MemoryFlags.ts'
 import { execFile, execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -9,8 +9,8 @@ import { cpus, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { deriveKey } from '../src/main/features/backups/encryption/scryptKeys.ts'
-import type { ActionInput } from '../src/shared/actions/index.ts'
-import type { LabApp } from '../src/testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { LabApp } from '#testing/lab/labApp.ts'
 import { connectedApp } from './helpers/connectedApp.ts'
 import { findLab, type BenchLab } from './helpers/findLab.ts'
 import { computeStats, formatTable } from './helpers/stats.ts'

@@ -3,10 +3,10 @@ import type { ChildProcess } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { openWebSocketTransport } from '../src/renderer/api/webSocketTransport.ts'
-import { contract } from '../src/shared/contract/index.ts'
-import { createClient } from '../src/shared/rpc/client.ts'
-import { token } from '../src/testing/server/webHostFixture.ts'
+import { openWebSocketTransport } from '#api/webSocketTransport.ts'
+import { contract } from '#shared/contract/index.ts'
+import { createClient } from '#shared/rpc/client.ts'
+import { token } from '#testing/server/webHostFixture.ts'
 import {
   checkouts,
   describeCheckout,

@@ -6,8 +6,8 @@ import { cpus, loadavg, release, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { z } from 'zod'
-import { requestJson } from '../src/main/core/docker/readRequests.ts'
-import type { Host } from '../src/main/core/hosts/host.ts'
+import { requestJson } from '#core/docker/readRequests.ts'
+import type { Host } from '#core/hosts/host.ts'
 import { openReader, type TaskContainer } from '../src/main/features/metrics/nodeMetricsReader.ts'
 import { findLab } from './helpers/findLab.ts'
 import { computeStats, formatMs, formatTable } from './helpers/stats.ts'
@@ -30,8 +30,8 @@ export async function bench({ rounds = 12 }: { rounds?: number }): Promise<void>
     }).trim()
   process.env['SWARMDECK_LAB'] = lab.folder
   process.env['SWARMDECK_LAB_NET'] = lab.net
-  const { labDeps, sshTo } = await import('../src/testing/lab/labMachines.ts')
-  const { openHost } = await import('../src/main/core/hosts/openHost.ts')
+  const { labDeps, sshTo } = await import('#testing/lab/labMachines.ts')
+  const { openHost } = await import('#core/hosts/openHost.ts')
   const deps = await labDeps([1, 2])
   const { signal } = new AbortController()
   const traffic = { bytes: 0 }

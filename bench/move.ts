@@ -2,14 +2,14 @@
 // copies its data with `tar | ssh tar` and starts it again. The volume holds 1 GB, and 1% of the data
 // changes.
 // Set BENCH_MOVE_MB to try another volume size. A run with this variable does not overwrite results/move.md.
-import '../src/main/core/platform/v8MemoryFlags.ts'
+import '#core/platform/v8MemoryFlags.ts'
 import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { shellLine } from '../src/shared/text/shellQuote.ts'
-import type { LabApp } from '../src/testing/lab/labApp.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import type { LabApp } from '#testing/lab/labApp.ts'
 import { connectedApp } from './helpers/connectedApp.ts'
 import { findLab, type BenchLab } from './helpers/findLab.ts'
 import { computeStats, formatTable } from './helpers/stats.ts'

@@ -10,8 +10,8 @@ import { freshLab, type FreshLab } from '../e2e/lab/freshLab.ts'
 import { installMissing } from '../scripts/lab/debianPackages.ts'
 import { whyNoLab } from '../scripts/lab/labControl.ts'
 import type { App } from '../src/main/app.ts'
-import { testApp } from '../src/testing/appFixture.ts'
-import type { Setup } from '../src/shared/model/setup/setup.ts'
+import { testApp } from '#testing/appFixture.ts'
+import type { Setup } from '#shared/model/setup/setup.ts'
 import { computeStats, formatMs, formatTable } from './helpers/stats.ts'
 
 const execute = promisify(execFile)

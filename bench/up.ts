@@ -4,18 +4,18 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
-import { makeTraefikImage } from '../src/testing/apps/traefikImage.ts'
+import { makeTraefikImage } from '#testing/apps/traefikImage.ts'
 import {
   projectA,
   projectB,
   pushBaseImages,
   SLOW_START_SECONDS,
   slowProject,
-} from '../src/testing/compose/ordinaryProjects.ts'
-import { isLost, requestVersion, startTraffic } from '../src/testing/compose/siteTraffic.ts'
-import { eventually } from '../src/testing/lab/eventually.ts'
-import { labInputFor } from '../src/testing/lab/labMachines.ts'
-import { pipeToLab } from '../src/testing/lab/substituteImages.ts'
+} from '#testing/compose/ordinaryProjects.ts'
+import { isLost, requestVersion, startTraffic } from '#testing/compose/siteTraffic.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { labInputFor } from '#testing/lab/labMachines.ts'
+import { pipeToLab } from '#testing/lab/substituteImages.ts'
 import { createDeployTools, type Deployment } from './helpers/deployTools.ts'
 import { findLab, runLab, setLink, type BenchLab } from './helpers/findLab.ts'
 import { addCompose, createLabDocker, type LabDocker } from './helpers/labDocker.ts'

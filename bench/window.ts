@@ -7,7 +7,7 @@ import { type DesktopSession, electronFlags, startDesktopSession } from '../e2e/
 import { type Folders, saveConnection, stop } from '../e2e/fixtures/browserHost.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
 import { updateWindowState } from '../src/main/desktop/windowState.ts'
-import { STACK_LABEL } from '../src/shared/util/dockerLabels.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import { findLab, setLink } from './helpers/findLab.ts'
 import { describeMachine } from './helpers/largeSwarm.ts'
 import { type DesktopWindow, driveWindow } from './helpers/remote/desktopWindow.ts'

@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { openWebSocketTransport } from '../src/renderer/api/webSocketTransport.ts'
-import { contract } from '../src/shared/contract/index.ts'
-import { createClient } from '../src/shared/rpc/client.ts'
-import { token } from '../src/testing/server/webHostFixture.ts'
+import { openWebSocketTransport } from '#api/webSocketTransport.ts'
+import { contract } from '#shared/contract/index.ts'
+import { createClient } from '#shared/rpc/client.ts'
+import { token } from '#testing/server/webHostFixture.ts'
 import {
   checkouts,
   describeCheckout,

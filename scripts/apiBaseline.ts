@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib'
 import manifest from '../package.json' with { type: 'json' }
 import { buildOpenApi } from '../src/main/server/rest/openApi.ts'
 import { routes } from '../src/main/server/rest/routes.ts'
-import { recordChannelOutput } from '../src/testing/alerts/recordChannelOutput.ts'
+import { recordChannelOutput } from '#testing/alerts/recordChannelOutput.ts'
 
 const document = JSON.stringify(buildOpenApi(routes, manifest.version))
 const file = new URL(`../src/testing/data/releasedOpenApi/${manifest.version}.json.gz`, import.meta.url)

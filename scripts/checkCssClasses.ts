@@ -15,7 +15,7 @@ export function findMissingClasses(root: string): string[] {
   return globSync('**/*.{ts,tsx,module.css}', { cwd: root }).flatMap((path) => {
     const text = read(path)
     return (sheets.has(path) ? findComposed(text) : findImported(text)).flatMap(({ sheet, name, offset }) => {
-      const target = sheet === undefined ? path : join(dirname(path), sheet)
+      const target = sheet === undefined ? path : resolveSheet(path, sheet)
       if (name !== undefined && sheets.get(target)?.has(name) === true) return []
       const problem =
         name === undefined ? 'A computed class name cannot be checked.' : `${target} has no class "${name}".`
@@ -23,6 +23,10 @@ export function findMissingClasses(root: string): string[] {
     })
   })
 }
+
+/** The renderer's aliases, such as `#ui`, are named after its folders. */
+const resolveSheet = (from: string, sheet: string): string =>
+  sheet.startsWith('#') ? join(sheet.slice(1)) : join(dirname(from), sheet)
 
 interface ClassUse {
   /** Undefined if the class is in the same file. */

@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline'
 import { parseArgs } from 'node:util'
 import { createServer, type Plugin } from 'vite'
 import { renderer } from '../electron.vite.config.ts'
-import { endingWithParent } from '../src/main/core/platform/endWithParent.mjs'
+import { endingWithParent } from '#core/platform/endWithParent.mjs'
 import { root } from './nodeVersion.mjs'
 
 const { values } = parseArgs({

@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, posix, sep } from 'node:path'
 import { expect, test } from 'vitest'
+import manifest from '../package.json' with { type: 'json' }
 import { root } from './nodeVersion.mjs'
 
 /** File contents by path, relative to `src`. */
@@ -20,7 +21,11 @@ const LAYERS = [
   ['shared/', 'renderer/theme/', 'renderer/api/', 'renderer/ui/', 'renderer/features/', 'renderer/'],
 ]
 /** Matches static, type, side-effect and dynamic imports, and re-exports. */
-const RELATIVE_IMPORT = /\b(?:from|import|import\s*\()\s*['"`](\.[^'"`]+)/g
+const LOCAL_IMPORT = /\b(?:from|import|import\s*\()\s*['"`]((?:\.|#\w+\/)[^'"`]+)/g
+/** Such as `['#core/', 'main/core/']`. */
+const ALIASES = Object.entries(manifest.imports).map(
+  ([alias, folder]) => [alias.slice(0, -1), folder.slice('./src/'.length, -1)] as const,
+)
 /** Outside `main/core`, use the typed calls in `main/core/docker/api` instead of these files. */
 const RAW_DOCKER_REQUEST = /^main\/core\/docker\/(?:engineRequest|readRequests|api\/request)\.ts$/
 
@@ -28,6 +33,14 @@ const isProductCode = (file: string) =>
   /(?<!\.test)\.(?:tsx?|m[jt]s)$/.test(file) && !file.startsWith('testing/')
 const getModule = (file: string) =>
   /^(main\/(?:features|core)\/[^/]+|renderer\/features\/[^/]+|shared\/[^/]+)\//.exec(file)?.[1]
+
+function resolveImport(from: string, path: string): string {
+  const match = ALIASES.find(([alias]) => path.startsWith(alias))
+  return match === undefined ? posix.join(posix.dirname(from), path) : path.replace(...match)
+}
+
+const needsAlias = (from: string, to: string) =>
+  ALIASES.some(([, folder]) => to.startsWith(folder) && !from.startsWith(folder))
 
 /** True if `to` is in a higher layer than `from`, or belongs to the other process. */
 function isUpward(from: string, to: string): boolean {
@@ -46,9 +59,10 @@ function findViolations(sources: Sources): string[] {
   const graph = new Map<string, Set<string>>()
   for (const [from, text] of Object.entries(sources)) {
     if (!isProductCode(from)) continue
-    for (const [, path = ''] of text.matchAll(RELATIVE_IMPORT)) {
-      const to = posix.join(posix.dirname(from), path)
+    for (const [, path = ''] of text.matchAll(LOCAL_IMPORT)) {
+      const to = resolveImport(from, path)
       const report = (rule: string) => violations.push(`${rule}: ${from} > ${to}`)
+      if (path.startsWith('.') && needsAlias(from, to)) report('needs an alias')
       if (to.startsWith('testing/')) report('imports test support')
       if (isUpward(from, to)) report('upward import')
       if (RAW_DOCKER_REQUEST.test(to) && !from.startsWith('main/core/')) report('raw Docker request')
@@ -89,10 +103,11 @@ test('the backend starts without loading ssh2', () => {
     const text = readFileSync(join(root, 'src', file), 'utf8')
     for (const [, path = ''] of text.matchAll(/^(?:import|export) (?!type )[^'=]*from '([^']+)'/gm)) {
       expect(path, file).not.toBe('ssh2')
-      if (path.startsWith('.')) loaded.add(posix.join(posix.dirname(file), path))
+      if (/^[.#]/.test(path)) loaded.add(resolveImport(file, path))
     }
   }
   expect(loaded).toContain('main/core/core.ts')
+  expect(loaded).toContain('shared/errors.ts')
 })
 
 test.each([
@@ -125,9 +140,15 @@ test.each([
   ['imports test support', 'main/core/a.ts', 'testing/b.ts'],
   ['imports test support', 'renderer/A.tsx', 'testing/b.ts'],
 ])('reports "%s" from %s to %s, except in tests', (rule, from, to) => {
-  const text = `import '${posix.relative(posix.dirname(from), to)}'`
+  const [alias, folder] = ALIASES.find(([, each]) => to.startsWith(each)) ?? []
+  const text = `import '${alias ? to.replace(folder!, alias) : posix.relative(posix.dirname(from), to)}'`
   expect(findViolations({ [from]: text })).toEqual([`${rule}: ${from} > ${to}`])
   expect(findViolations({ [from.replace('.ts', '.test.ts')]: text })).toEqual([])
+})
+
+test('requires an alias only from outside its folder', () => {
+  const sources = { 'main/a.ts': "import './core/b.ts'", 'main/core/a.ts': "import './b.ts'" }
+  expect(findViolations(sources)).toEqual(['needs an alias: main/a.ts > main/core/b.ts'])
 })
 
 test.each(['main/features', 'main/core', 'renderer/features', 'shared'])(

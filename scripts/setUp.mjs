@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { endWithParent } from '../src/main/core/platform/endWithParent.mjs'
+import { endWithParent } from '#core/platform/endWithParent.mjs'
 import { requireNode, root } from './nodeVersion.mjs'
 
 /** Checks the Node.js version, then installs missing or outdated packages. Exits with code 1 if either fails. */

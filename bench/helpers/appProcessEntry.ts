@@ -2,10 +2,10 @@
 // Start this file with `fork`. The first argument is a comma-separated list of engine sockets, one per
 // connection. The optional second argument is the folder of the built renderer, and the third is a home folder.
 // The process sends its address to the parent. It then replies to each message with its resource usage.
-import '../../src/main/core/platform/v8MemoryFlags.ts'
+import '#core/platform/v8MemoryFlags.ts'
 import { loadAssets } from '../../src/main/server/assets.ts'
-import { startTestHost } from '../../src/testing/server/webHostFixture.ts'
-import { testApp } from '../../src/testing/appFixture.ts'
+import { startTestHost } from '#testing/server/webHostFixture.ts'
+import { testApp } from '#testing/appFixture.ts'
 
 export interface ResourceUsage {
   /** CPU time since the process started, in milliseconds. */

@@ -1,8 +1,8 @@
 // Starts the whole application and connects it to a test swarm over SSH.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { parseHostKey } from '../../src/main/core/ssh/hostKeys.ts'
-import { connectTestApp, type LabApp } from '../../src/testing/lab/labApp.ts'
+import { parseHostKey } from '#core/ssh/hostKeys.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
 import type { BenchLab } from './findLab.ts'
 
 /** @param hosts how many nodes, starting at node1, have a trusted SSH host key */

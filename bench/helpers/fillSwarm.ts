@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import type Docker from 'dockerode'
-import { STACK_LABEL } from '../../src/shared/util/dockerLabels.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 
 const SERVICES_PER_STACK = 6
 const CONFIG_BYTES = 20_000

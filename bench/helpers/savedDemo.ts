@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import Docker from 'dockerode'
 import { z } from 'zod'
-import type { Client } from '../../src/shared/contract/index.ts'
+import type { Client } from '#shared/contract/index.ts'
 
 export async function waitForSync(client: Client, connectionId: string): Promise<void> {
   for await (const { synced } of client.cluster.watch({ connectionId })) if (synced) return

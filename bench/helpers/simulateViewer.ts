@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Client } from '../../src/shared/contract/index.ts'
+import type { Client } from '#shared/contract/index.ts'
 
 /** Makes the same requests as the overview page, including metrics. Resolves once the cluster is synced. */
 export async function simulateViewer(

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import Dockerode from 'dockerode'
-import { EngineConnection } from '../../src/main/core/docker/connection/connection.ts'
-import { parseHostKey } from '../../src/main/core/ssh/hostKeys.ts'
-import { endpoint } from '../../src/shared/model/connection.ts'
+import { EngineConnection } from '#core/docker/connection/connection.ts'
+import { parseHostKey } from '#core/ssh/hostKeys.ts'
+import { endpoint } from '#shared/model/connection.ts'
 
 const execute = promisify(execFile)
 

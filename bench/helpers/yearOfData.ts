@@ -8,8 +8,8 @@ import {
   createDestinationStore,
   type CachedBackup,
 } from '../../src/main/features/backups/storage/destinationStore.ts'
-import type { BackupManifest } from '../../src/shared/storage/backup.ts'
-import { DAY_MS, MINUTE_MS } from '../../src/shared/util/unitSizes.ts'
+import type { BackupManifest } from '#shared/storage/backup.ts'
+import { DAY_MS, MINUTE_MS } from '#shared/util/unitSizes.ts'
 
 export const YEAR = { auditEntries: 525_600, events: 20_000, backups: 10_950 }
 const VOLUME_COUNT = YEAR.backups / 365

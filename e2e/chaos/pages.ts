@@ -1,10 +1,10 @@
 // Reads what the window's pages show. Actions pass it to the same functions that preset the dialogs, so that a wrong
 // preset loses data here too.
 import { z } from 'zod'
-import { volume, type Volume } from '../../src/shared/model/data/volume.ts'
-import { swarmNode } from '../../src/shared/model/swarm/node.ts'
-import { service } from '../../src/shared/model/swarm/service.ts'
-import { dataWithBackups, type DataWithBackups } from '../../src/shared/storage/backupOverview.ts'
+import { volume, type Volume } from '#shared/model/data/volume.ts'
+import { swarmNode } from '#shared/model/swarm/node.ts'
+import { service } from '#shared/model/swarm/service.ts'
+import { dataWithBackups, type DataWithBackups } from '#shared/storage/backupOverview.ts'
 import { retry } from './lab.ts'
 import type { Context } from './step.ts'
 import type { Swarmdeck } from './swarmdeck.ts'

@@ -3,8 +3,8 @@
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
-import type { ActionInput } from '../../src/shared/actions/index.ts'
-import type { DestinationDraft } from '../../src/shared/model/data/backupDestination.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { DestinationDraft } from '#shared/model/data/backupDestination.ts'
 import { type BrowserHost, type Folders, readLogFile, startBrowserHost } from '../fixtures/browserHost.ts'
 import { type Lab, MANAGER, NODES, retry } from './lab.ts'
 

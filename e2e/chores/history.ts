@@ -1,7 +1,7 @@
 // “What changed last Tuesday?” and “Do we need a bigger server?”
 import { join } from 'node:path'
 import { openBlockFile } from '../../src/main/features/metrics/history/historyDatabase.ts'
-import { DAY_MS } from '../../src/shared/util/unitSizes.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
 import { expect, type Inherited } from '../fixtures/inherited.ts'
 import { ActionDialog } from '../pages/actionDialog.ts'
 

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { obtainCondaPackage } from '../../scripts/lab/condaForge.ts'
 import { installMissing, type RequiredPackages } from '../../scripts/lab/debianPackages.ts'
 import { ensureElectron } from '../../src/cli/electronBinary.ts'
-import { errorMessage } from '../../src/shared/util/errorMessage.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import { displayPackages, needsVirtualDisplay } from './display.ts'
 
 export interface ElectronRuntime {

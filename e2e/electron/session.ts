@@ -6,7 +6,7 @@ import { chmodSync, cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } fro
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, relative } from 'node:path'
-import { endingWithParent } from '../../src/main/core/platform/endWithParent.mjs'
+import { endingWithParent } from '#core/platform/endWithParent.mjs'
 import { plainEnvironment } from '../fixtures/browserHost.ts'
 import { openDisplay } from './display.ts'
 import { type ElectronRuntime, obtainRuntime } from './runtime.ts'

@@ -6,7 +6,7 @@ import { pipeline, Readable } from 'node:stream'
 import { createGzip } from 'node:zlib'
 import { pack } from 'tar-stream'
 import { ensureNode } from '../../src/cli/ensureNodeVersion.ts'
-import { NODE_VERSION } from '../../src/main/core/platform/nodeVersions.ts'
+import { NODE_VERSION } from '#core/platform/nodeVersions.ts'
 
 const packageName = `node-linux-${process.arch}`
 

@@ -1,6 +1,6 @@
 // The connection status of the current cluster: the header, the stale data banner and the error notice.
 import { type Locator, type Page, expect } from '@playwright/test'
-import type { ErrorCode } from '../../src/shared/errors.ts'
+import type { ErrorCode } from '#shared/errors.ts'
 
 export class ConnectionStatus {
   readonly page: Page

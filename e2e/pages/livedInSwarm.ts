@@ -1,9 +1,9 @@
 // Uses the lived-in swarm as a user who accepts every preset, and checks its data as a visitor.
 import { randomUUID } from 'node:crypto'
 import { expect } from '@playwright/test'
-import type { ActionInput, ActionKind } from '../../src/shared/actions/index.ts'
-import type { Client } from '../../src/shared/contract/index.ts'
-import type { Operation } from '../../src/shared/state/operation.ts'
+import type { ActionInput, ActionKind } from '#shared/actions/index.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { Operation } from '#shared/state/operation.ts'
 import { REGISTRY } from '../lab/dockerHubMirror.ts'
 import type { FreshLab } from '../lab/freshLab.ts'
 import { ActionDialog } from './actionDialog.ts'

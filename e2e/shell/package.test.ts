@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { ensureBuilt } from '../../scripts/ensureBuilt.ts'
 import { stop } from '../fixtures/browserHost.ts'
-import { isPosix } from '../../src/testing/platform/needs.ts'
+import { isPosix } from '#testing/platform/needs.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-package-'))
 const npm = (args: readonly string[], cwd: string): string =>

@@ -1,5 +1,5 @@
 // A debug shell for a task whose image has no shell.
-import { pinnedImage } from '../../src/shared/imageTags.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
 import { expect, test } from '../fixtures/sudoServer.ts'
 import { waitUntilRunning } from '../fixtures/docker.ts'
 

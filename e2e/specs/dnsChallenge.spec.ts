@@ -1,9 +1,9 @@
 // A real Traefik gets a certificate from a test authority through the DNS challenge, while port 80 is closed.
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
-import { readRoot, startAuthorities, visitDomain } from '../../src/testing/apps/certificateAuthorities.ts'
-import { hasTraefik } from '../../src/testing/apps/traefikBinary.ts'
-import { makeTraefikImage } from '../../src/testing/apps/traefikImage.ts'
+import { readRoot, startAuthorities, visitDomain } from '#testing/apps/certificateAuthorities.ts'
+import { hasTraefik } from '#testing/apps/traefikBinary.ts'
+import { makeTraefikImage } from '#testing/apps/traefikImage.ts'
 import { trustHosts } from '../fixtures/connect.ts'
 import { expect, test } from '../fixtures/machines.ts'
 import { ActionDialog } from '../pages/actionDialog.ts'

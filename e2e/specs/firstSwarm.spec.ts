@@ -1,9 +1,9 @@
 // Counts the clicks from three new servers to a backed-up template. Then recovers from a lost node.
 import { globSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { pinnedImage } from '../../src/shared/imageTags.ts'
-import { backupManifest } from '../../src/shared/storage/backup.ts'
-import { expectSettled } from '../../src/testing/settled/expectSettled.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
+import { backupManifest } from '#shared/storage/backup.ts'
+import { expectSettled } from '#testing/settled/expectSettled.ts'
 import { expect, test } from '../fixtures/machines.ts'
 import { connectToWindow } from '../fixtures/settled.ts'
 import { pushToMirror, REGISTRY, enableMirror } from '../lab/dockerHubMirror.ts'

@@ -1,4 +1,4 @@
-import { createAuthority } from '../../src/testing/apps/testCertificates.ts'
+import { createAuthority } from '#testing/apps/testCertificates.ts'
 import { expect, test } from '../fixtures/cluster.ts'
 import { ActionDialog } from '../pages/actionDialog.ts'
 

@@ -1,5 +1,5 @@
 // The palette finds buttons, panels and tabs by name, so these tests compare its tables with the real pages.
-import { address } from '../../src/renderer/api/pageUrls.ts'
+import { address } from '#api/pageUrls.ts'
 import { pageButtons } from '../../src/renderer/features/palette/pageButtons.ts'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 import type { Page } from '@playwright/test'

@@ -1,8 +1,8 @@
 // Deploys every built-in template with its real images. `npm run test:all -- --templates` starts the required lab.
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { hasLab } from '../../src/testing/lab/labMachines.ts'
-import { labApp, type LabApp } from '../../src/testing/lab/labApp.ts'
-import { tryTemplate } from '../../src/testing/stacks/tryTemplate.ts'
+import { hasLab } from '#testing/lab/labMachines.ts'
+import { labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { tryTemplate } from '#testing/stacks/tryTemplate.ts'
 import { builtInTemplates } from '../../src/main/features/stacks/templates/builtIn/index.ts'
 
 const image = process.env['SWARMDECK_TEMPLATE_IMAGE']

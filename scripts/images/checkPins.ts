@@ -1,7 +1,7 @@
-import { parseImage } from '../../src/main/core/docker/imageReference.ts'
-import { findUpgradeTags } from '../../src/main/core/images/newestVersion.ts'
+import { parseImage } from '#core/docker/imageReference.ts'
+import { findUpgradeTags } from '#core/images/newestVersion.ts'
 import type { RegistryReader } from '../../src/main/features/images/registryReader.ts'
-import { errorMessage } from '../../src/shared/util/errorMessage.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 
 /** Returns the exit code. Reads only tag lists, which do not count toward Docker Hub's pull limit. */
 export async function checkPins(

@@ -1,7 +1,7 @@
 // `npm run lab`: runs a real three-node swarm on this computer for trying out Swarmdeck, until Ctrl-C.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { errorMessage } from '../../src/shared/util/errorMessage.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import { installMissing } from './debianPackages.ts'
 import { type RunningLab, startLab, whyNoLab } from './labControl.ts'
 import { stopAll } from '../processes.ts'

@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest'
 import { renderManual } from './renderManual.ts'
 import { root } from '../nodeVersion.mjs'
 import { searchManual, type ManualSection } from './manualSearch.ts'
-import { clusterPages } from '../../src/renderer/api/clusterPages.ts'
-import { getManualUrl } from '../../src/renderer/ui/navigation/openManual.ts'
+import { clusterPages } from '#api/clusterPages.ts'
+import { getManualUrl } from '#ui/navigation/openManual.ts'
 
 const manual = await renderManual(root)
 

@@ -4,7 +4,7 @@ import { dirname, extname, join, posix } from 'node:path'
 import { Marked } from 'marked'
 import { gfmHeadingId } from 'marked-gfm-heading-id'
 import { transformWithOxc, type Plugin } from 'vite'
-import { logoSlugs } from '../../src/renderer/ui/logo/logos.ts'
+import { logoSlugs } from '#ui/logo/logos.ts'
 import { formatLogoCredits } from '../logoCredits.ts'
 import type { ManualSection } from './manualSearch.ts'
 

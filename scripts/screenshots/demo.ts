@@ -4,7 +4,7 @@ import type { DesktopSession } from '../../e2e/electron/session.ts'
 import { ActionDialog } from '../../e2e/pages/actionDialog.ts'
 import { Screen } from '../../e2e/pages/cluster.ts'
 import { Welcome } from '../../e2e/pages/welcome.ts'
-import { errorMessage } from '../../src/shared/util/errorMessage.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import { type Camera, waitForRender, withWindow } from './takeScreenshot.ts'
 import {
   deploySample,

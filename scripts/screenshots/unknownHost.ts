@@ -3,7 +3,7 @@
 import type { Page } from '@playwright/test'
 import ssh2 from 'ssh2'
 import { Welcome } from '../../e2e/pages/welcome.ts'
-import { keyPair } from '../../src/testing/docker/keyPairFixture.ts'
+import { keyPair } from '#testing/docker/keyPairFixture.ts'
 
 export interface UnknownHost {
   readonly port: number

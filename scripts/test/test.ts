@@ -7,7 +7,7 @@
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { needsVirtualDisplay } from '../../e2e/electron/display.ts'
-import { errorMessage } from '../../src/shared/util/errorMessage.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import { filesTagged, isSpec, readSource, requirementsOf } from './testParts.ts'
 import { type LabEnvironment, TestRun } from './testRun.ts'
 import { check, failure, type Outcome, playwright, skipped, vitest } from './testRunners.ts'

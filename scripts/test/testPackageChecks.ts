@@ -8,8 +8,8 @@ import { FuseV1Options, getCurrentFuseWire } from '@electron/fuses'
 import { type Browser, expect } from '@playwright/test'
 import type { Folders } from '../../e2e/fixtures/browserHost.ts'
 import { startDemoEngine } from '../../src/demo/engine.ts'
-import type { ActionInput } from '../../src/shared/actions/index.ts'
-import type { Client } from '../../src/shared/contract/index.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { Client } from '#shared/contract/index.ts'
 
 export interface RunningApp {
   readonly browser: Browser

@@ -8,7 +8,7 @@ import { expect as baseExpect, type Page } from '@playwright/test'
 import { freshLab } from '../../e2e/lab/freshLab.ts'
 import { startNodeRegistry } from '../../e2e/lab/nodeRegistry.ts'
 import { countClicks } from '../../e2e/pages/countClicks.ts'
-import type { Client } from '../../src/shared/contract/index.ts'
+import type { Client } from '#shared/contract/index.ts'
 
 export interface HostTestApp {
   /** Starts the app on the same data folder each time, and quits it after `task`. */

@@ -9,7 +9,7 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { pinnedImage, pinnedImages } from '../../src/shared/imageTags.ts'
+import { pinnedImage, pinnedImages } from '#shared/imageTags.ts'
 import { installMissing, labPackages } from '../lab/debianPackages.ts'
 import { type RunningLab, startLab, whyNoLab } from '../lab/labControl.ts'
 import { root } from '../nodeVersion.mjs'

@@ -1,6 +1,6 @@
 // Parses the `swarmdeck` command line. The options of subcommands, such as `serve`, are passed on unparsed.
 import { parseArgs } from 'node:util'
-import { findClosest } from '../main/core/compose/validate/typoSuggestions.ts'
+import { findClosest } from '#core/compose/validate/typoSuggestions.ts'
 
 export const usage = `Usage: swarmdeck [options]         open Swarmdeck in a window, or in the browser without Electron
        swarmdeck up                build and deploy the Compose project in this folder

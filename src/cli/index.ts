@@ -5,14 +5,14 @@
 import { homedir } from 'node:os'
 import { resolve } from 'node:path'
 import { parseCommand, usage } from './arguments.ts'
-import { isNodeSupported, MIN_NODE_VERSION } from '../main/core/platform/nodeVersions.ts'
+import { isNodeSupported, MIN_NODE_VERSION } from '#core/platform/nodeVersions.ts'
 
-const loadProcessTools = () => import('../main/core/platform/endWithParent.mjs')
+const loadProcessTools = () => import('#core/platform/endWithParent.mjs')
 
 const command = parseCommand(process.argv.slice(2))
 if (command.kind !== 'help') (await loadProcessTools()).endWithParent()
 if (command.kind === 'help') console.log(usage)
-else if (command.kind === 'version') console.log((await import('../main/core/version.ts')).version)
+else if (command.kind === 'version') console.log((await import('#core/version.ts')).version)
 else if (command.kind === 'serve') await serve(command.args)
 else if (command.kind === 'stack') {
   const { verb, args } = command
@@ -21,7 +21,7 @@ else if (command.kind === 'stack') {
     if (['up', 'exec', 'ps', 'logs'].includes(verb)) await cacheCompiledCode()
     // These commands make no HTTPS request, so they skip loading the certificates, which would slow their start.
     if (!['exec', 'ps', 'logs'].includes(verb))
-      (await import('../main/core/platform/systemCertificates.ts')).trustSystemCertificates()
+      (await import('#core/platform/systemCertificates.ts')).trustSystemCertificates()
     const { runInProcess } = await import('./stack/runInProcess.ts')
     await runInProcess(verb, args)
   })
@@ -108,7 +108,7 @@ async function runOnSupportedNode(args: readonly string[], work: () => Promise<v
 }
 
 async function cacheCompiledCode(): Promise<void> {
-  const { startCompileCache } = await import('../main/core/platform/compileCache.ts')
+  const { startCompileCache } = await import('#core/platform/compileCache.ts')
   const { platform, env } = process
   const folder = resolve(homedir(), env.XDG_CACHE_HOME || '.cache', 'swarmdeck', 'code')
   startCompileCache({ folder, entryFile: import.meta.filename, platform, env })

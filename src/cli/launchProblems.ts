@@ -1,7 +1,7 @@
 // Diagnoses why Electron cannot open a window on this computer, and suggests a fix.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { shellQuote } from '../shared/text/shellQuote.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 
 /** Runs before Electron starts. Returns null if no problem is found. */
 export function findLaunchProblem(electron: string, args: readonly string[]): string | null {

@@ -3,7 +3,7 @@ import childProcess, { spawnSync } from 'node:child_process'
 import fs, { writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { stub } from '../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import {
   toShellScript,
   installSteps,

@@ -5,10 +5,10 @@ import { existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileS
 import { userInfo } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { SHUTDOWN_TIMEOUT_MS } from '../main/core/deps.ts'
-import { buildPortForwardCommand } from '../main/core/platform/openInBrowser.ts'
-import { shellLine } from '../shared/text/shellQuote.ts'
-import { waitUntil } from '../main/core/jobs/waitUntil.ts'
+import { SHUTDOWN_TIMEOUT_MS } from '#core/deps.ts'
+import { buildPortForwardCommand } from '#core/platform/openInBrowser.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
 import {
   labelExecutable,
   DEFAULT_SERVICE_PORT,
@@ -18,7 +18,7 @@ import {
   STATE_DIR,
   UNIT_FILE,
   UPDATE_DIR,
-} from '../main/core/platform/servicePaths.ts'
+} from '#core/platform/servicePaths.ts'
 
 export const usage = `Usage: swarmdeck service install [options]   install and start Swarmdeck as a systemd service
        swarmdeck service status              show whether it is running, and since when

@@ -7,13 +7,13 @@ import type {
   BuildLine,
   RepositoryCommit,
   RepositoryRefs,
-} from '../shared/model/apps/app.ts'
-import type { Handlers } from '../shared/contract/index.ts'
-import { AppError } from '../shared/errors.ts'
+} from '#shared/model/apps/app.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
 import { getDemoCertificate } from './sites.ts'
-import type { Service } from '../shared/model/swarm/service.ts'
-import { SIMULATED_BUILD } from '../shared/swarm/demoNode.ts'
-import { pause } from '../shared/util/pause.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { SIMULATED_BUILD } from '#shared/swarm/demoNode.ts'
+import { pause } from '#shared/util/pause.ts'
 
 /** Lists an app's commits, newest first. If auto-deploy is off, the list starts with two undeployed commits. */
 function commitsOf({ versions, autoDeploy }: App): RepositoryCommit[] {

@@ -1,8 +1,8 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { SIMULATED_BUILD } from '../shared/swarm/demoNode.ts'
-import { startFastClock } from '../testing/fastClock.ts'
-import { connectTestApp } from '../testing/lab/labApp.ts'
-import { clientOf, runToSuccess } from '../testing/storage/volumeMigrationFixture.ts'
+import { SIMULATED_BUILD } from '#shared/swarm/demoNode.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { connectTestApp } from '#testing/lab/labApp.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 beforeAll(startFastClock)
 

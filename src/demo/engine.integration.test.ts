@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { DemoEngine } from './engine.ts'
 import { startDemoEngine } from './engine.ts'
-import { isPosix, needs } from '../testing/platform/needs.ts'
+import { isPosix, needs } from '#testing/platform/needs.ts'
 
 let engine: DemoEngine
 beforeAll(async () => {

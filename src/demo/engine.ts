@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { chmod, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { toSocketPath } from '../shared/text/localPath.ts'
+import { toSocketPath } from '#shared/text/localPath.ts'
 import { createEngineServer } from './http/server.ts'
 import { startSimulation, type Simulation, type SimulationOptions } from './simulation.ts'
 

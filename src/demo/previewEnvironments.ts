@@ -1,7 +1,7 @@
 // Fake branches, pull requests and files for the demo's preview environments.
 import { createHash } from 'node:crypto'
-import { AppError } from '../shared/errors.ts'
-import type { PullRequest } from '../shared/model/apps/appPreview.ts'
+import { AppError } from '#shared/errors.ts'
+import type { PullRequest } from '#shared/model/apps/appPreview.ts'
 
 const subjects = new Map([
   ['main', 'Show what is in stock'],

@@ -1,5 +1,5 @@
 // Fake registry data, so that the demo never contacts a real registry.
-import { AppError } from '../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { digestOf } from './random.ts'
 
 const newerTagsByImage: Readonly<Record<string, readonly string[]>> = {

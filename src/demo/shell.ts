@@ -1,5 +1,5 @@
 // A small read-only shell for trying terminals in the demo. It supports a few basic commands.
-import { shellWords } from '../shared/text/shellWords.ts'
+import { shellWords } from '#shared/text/shellWords.ts'
 import { filesOf, type DemoFiles } from './containerFiles.ts'
 import type { DemoTask } from './swarmObjectSchemas.ts'
 

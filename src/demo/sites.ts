@@ -1,5 +1,5 @@
 // Fakes the certificates and the history of the demo's websites.
-import { DAY_MS } from '../shared/util/unitSizes.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
 
 /** A period without a cause was not watched. The first one ends when the site was added. */
 type Period = readonly [daysAgo: number, minutes: number, cause?: string]

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { Timer } from './clock.ts'
 import type { TlsInfo } from './seed/certificateAuthorities.ts'
-import { taskState } from '../shared/model/swarm/task.ts'
+import { taskState } from '#shared/model/swarm/task.ts'
 
 const labels = z.record(z.string(), z.string())
 

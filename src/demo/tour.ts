@@ -1,6 +1,6 @@
 // The tour is the demo that users open. It has one problem: the last deploy gave shop_checkout too little memory.
 // Other simulated swarms have several faults, for tests.
-import { MIB } from '../shared/util/unitSizes.ts'
+import { MIB } from '#shared/util/unitSizes.ts'
 import type { DemoTask } from './swarmObjectSchemas.ts'
 
 /** Earlier releases saved the demo with 12 services. */

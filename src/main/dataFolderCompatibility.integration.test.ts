@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { action } from '../shared/actions/index.ts'
-import type { HandlerContext } from '../shared/contract/index.ts'
+import { action } from '#shared/actions/index.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
 import { startDemoEngine } from '../demo/engine.ts'
-import { testStack } from '../testing/stacks/testStack.ts'
-import { keychain, testApp, type TestApp } from '../testing/appFixture.ts'
-import { needs } from '../testing/platform/needs.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
+import { keychain, testApp, type TestApp } from '#testing/appFixture.ts'
+import { needs } from '#testing/platform/needs.ts'
 
 const context: HandlerContext = {
   signal: new AbortController().signal,

@@ -1,9 +1,9 @@
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { startDemoEngine } from '../demo/engine.ts'
-import { contract } from '../shared/contract/index.ts'
-import { localClient } from '../shared/rpc/localClient.ts'
-import { testApp } from '../testing/appFixture.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { testApp } from '#testing/appFixture.ts'
 
 async function openDemo(size?: { nodes: number; services: number }) {
   const fetch = vi.fn(() => Promise.reject(new Error('offline')))

@@ -1,10 +1,10 @@
 // Keeps requests for the demo away from real servers and saved shares. The window guards the requests that name no
 // cluster, in `protectSharedSettings.ts`.
 import { DEMO_SHARE } from '../demo/tour.ts'
-import type { Handlers } from '../shared/contract/index.ts'
-import { AppError } from '../shared/errors.ts'
-import { DEMO_IS_OFFLINE } from '../shared/swarm/demoNode.ts'
-import type { Core } from './core/core.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { DEMO_IS_OFFLINE } from '#shared/swarm/demoNode.ts'
+import type { Core } from '#core/core.ts'
 
 export function isolateDemo({ isIsolatedDemo }: Core, handlers: Handlers): Handlers {
   const refuse =

@@ -1,11 +1,11 @@
 // The only test in `npm test` that starts the whole app. It verifies each change through the Docker API.
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { startDemoEngine } from '../demo/engine.ts'
-import { testApp } from '../testing/appFixture.ts'
-import { engineAt } from '../testing/engine/fakeEngine.ts'
-import { startFastClock } from '../testing/fastClock.ts'
-import { restClient } from '../testing/server/restClient.ts'
-import { sendRequest, startTestHost } from '../testing/server/webHostFixture.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { engineAt } from '#testing/engine/fakeEngine.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { restClient } from '#testing/server/restClient.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 
 beforeAll(startFastClock)
 

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { expect, onTestFinished, test } from 'vitest'
 import { startDemoEngine } from '../demo/engine.ts'
-import { contract } from '../shared/contract/index.ts'
-import { localClient } from '../shared/rpc/localClient.ts'
-import { testApp } from '../testing/appFixture.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { testApp } from '#testing/appFixture.ts'
 
 test('closing during a backup restarts the stopped service, ends streams and leaves nothing to recover', async () => {
   const home = mkdtempSync(join(tmpdir(), 'swarmdeck-shutdown-'))

@@ -1,8 +1,8 @@
 // The root component, which provides the theme, the API client, notifications and routing.
 import { Notifications } from '@mantine/notifications'
 import { RouterProvider, type createHashRouter } from 'react-router'
-import { ApiProvider } from './api/ApiProvider.tsx'
-import type { LiveApi } from './api/liveApi.ts'
+import { ApiProvider } from '#api/ApiProvider.tsx'
+import type { LiveApi } from '#api/liveApi.ts'
 import { SwarmdeckTheme } from './theme/SwarmdeckTheme.tsx'
 
 export interface AppProps {

@@ -1,18 +1,18 @@
 // The renderer's entry point.
-import './api/zodWithoutEval.ts'
+import '#api/zodWithoutEval.ts'
 import './theme/styles.ts'
 import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
-import { DesktopContext } from './api/desktop.ts'
+import { DesktopContext } from '#api/desktop.ts'
 import { App } from './App.tsx'
-import { createLiveApi, type LiveApi } from './api/liveApi.ts'
-import { isDemoOpen, protectSharedSettings } from './api/protectSharedSettings.ts'
-import { connectApi } from './api/client.ts'
+import { createLiveApi, type LiveApi } from '#api/liveApi.ts'
+import { isDemoOpen, protectSharedSettings } from '#api/protectSharedSettings.ts'
+import { connectApi } from '#api/client.ts'
 import { createRouter, preloadPages } from './routes.tsx'
-import { returnFocusAfterBusy } from './ui/dialog/restoreButtonFocus.ts'
-import { ignoreDoubleClicks } from './ui/form/doubleClicks.ts'
-import { blockDemoLinks } from './ui/navigation/demoLinks.ts'
-import { handleNewWindowClicks } from './ui/navigation/newWindowClicks.ts'
+import { returnFocusAfterBusy } from '#ui/dialog/restoreButtonFocus.ts'
+import { ignoreDoubleClicks } from '#ui/form/doubleClicks.ts'
+import { blockDemoLinks } from '#ui/navigation/demoLinks.ts'
+import { handleNewWindowClicks } from '#ui/navigation/newWindowClicks.ts'
 
 // If the user pastes a URL with a new access token, only the URL fragment changes, and the router would treat
 // it as a route. Reload the page so that the app reads the new token.

@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { HandlerContext } from '../shared/contract/index.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
 import { createApp, type App } from '../main/app.ts'
-import type { CoreBase } from '../main/core/coreBase.ts'
-import type { AppDeps, SecretStore } from '../main/core/deps.ts'
+import type { CoreBase } from '#core/coreBase.ts'
+import type { AppDeps, SecretStore } from '#core/deps.ts'
 
 export interface TestApp extends App {
   /** The home folder. The app stores its data in the `data` subfolder. */

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { zstdDecompressSync } from 'node:zlib'
 import { Decrypter } from 'age-encryption'
-import { clusterDefinition, type ClusterDefinition } from '../shared/state/clusterDefinition.ts'
+import { clusterDefinition, type ClusterDefinition } from '#shared/state/clusterDefinition.ts'
 
 export async function decodeFile(path: string, passphrase: string): Promise<Buffer> {
   const decrypter = new Decrypter()

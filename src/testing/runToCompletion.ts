@@ -1,5 +1,5 @@
 // Runs chunked work to completion without yielding to the event loop.
-import type { SliceableWork } from '../main/core/jobs/runInSlices.ts'
+import type { SliceableWork } from '#core/jobs/runInSlices.ts'
 
 export function runToCompletion<Result>(work: SliceableWork<Result>): Result {
   for (;;) {

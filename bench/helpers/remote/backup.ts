@@ -1,6 +1,6 @@
 // Backs up a volume on node2 to S3 twice. Every hundredth file changes between the backups.
-import { shellLine } from '../../../src/shared/text/shellQuote.ts'
-import { type LabS3, startLabS3 } from '../../../src/testing/backups/labS3.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { type LabS3, startLabS3 } from '#testing/backups/labS3.ts'
 import { withApp } from './remoteApp.ts'
 import { FILE_BYTES, PREFIX, type RemoteLab, volumePath } from './remoteLab.ts'
 import { formatBytes, formatShare, formatTraffic, memoryRow, type Row, timeRow } from './rows.ts'

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { shellLine } from '../../../src/shared/text/shellQuote.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
 import { withApp } from './remoteApp.ts'
 import { IMAGE, PREFIX, type RemoteLab } from './remoteLab.ts'
 import { formatBytes, type Row, timeRow, trafficRow } from './rows.ts'

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { shellLine } from '../../../src/shared/text/shellQuote.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
 import type { BenchLab } from '../findLab.ts'
 
 const execute = promisify(execFile)

@@ -1,5 +1,5 @@
 // The chaos test action that backs up one service or the whole stack on demand.
-import { sourcesOf, type DataSource } from '../../../src/shared/storage/backup.ts'
+import { sourcesOf, type DataSource } from '#shared/storage/backup.ts'
 import { DESTINATION } from '../destination.ts'
 import { readBackupRows, readVolume } from '../pages.ts'
 import type { Random } from '../random.ts'

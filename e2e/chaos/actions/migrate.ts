@@ -1,6 +1,6 @@
 // Migrates a workload's data to a new local volume, with the dialog's presets. These stop the service while the data
 // is copied, so every write must survive.
-import { draftMigration, suggestMigration } from '../../../src/shared/state/migrationForm.ts'
+import { draftMigration, suggestMigration } from '#shared/state/migrationForm.ts'
 import { listServices, readVolume } from '../pages.ts'
 import type { Random } from '../random.ts'
 import type { Action } from '../step.ts'

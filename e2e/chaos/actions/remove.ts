@@ -1,6 +1,6 @@
 // Selects volumes of a workload on the Storage page, and removes them. The removal must be refused as a whole if
 // the selection includes the volume in use.
-import { listCopies } from '../../../src/shared/model/data/volume.ts'
+import { listCopies } from '#shared/model/data/volume.ts'
 import { listVolumes } from '../pages.ts'
 import type { Random } from '../random.ts'
 import type { Action } from '../step.ts'

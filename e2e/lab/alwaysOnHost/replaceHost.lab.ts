@@ -8,12 +8,12 @@ import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
 import { startNodeRegistry } from '../nodeRegistry.ts'
 import { ensureBuilt } from '../../../scripts/ensureBuilt.ts'
 import { root } from '../../../scripts/nodeVersion.mjs'
-import { contract, type Client } from '../../../src/shared/contract/index.ts'
-import { localClient } from '../../../src/shared/rpc/localClient.ts'
-import { firstOf } from '../../../src/shared/util/streams.ts'
-import { waitForEnd } from '../../../src/testing/alwaysOnHost/hostFixture.ts'
-import { keychain, testApp, type TestApp } from '../../../src/testing/appFixture.ts'
-import { version } from '../../../src/main/core/version.ts'
+import { contract, type Client } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { firstOf } from '#shared/util/streams.ts'
+import { waitForEnd } from '#testing/alwaysOnHost/hostFixture.ts'
+import { keychain, testApp, type TestApp } from '#testing/appFixture.ts'
+import { version } from '#core/version.ts'
 
 const WAIT = { timeout: 240_000, interval: 1000 }
 const NODES = ['node1', 'node2', 'node3']

@@ -4,11 +4,11 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { hasLab, labInput, labScript } from '../../../src/testing/lab/labMachines.ts'
+import { hasLab, labInput, labScript } from '#testing/lab/labMachines.ts'
 import { findBaseImages } from '../../../src/main/features/images/dockerfile.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { labRepository } from '../../../src/testing/lab/labRepository.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { labRepository } from '#testing/lab/labRepository.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 
 const TIMEOUT_MS = 1_200_000
 

@@ -1,9 +1,9 @@
 // Deploys an app from Git to every lab node, updates it and rolls it back.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { weightKey } from '../../../src/shared/apps/appStateLabels.ts'
-import { hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { labRepository } from '../../../src/testing/lab/labRepository.ts'
+import { weightKey } from '#shared/apps/appStateLabels.ts'
+import { hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { labRepository } from '#testing/lab/labRepository.ts'
 
 describe.skipIf(!hasLab)('an app, on the lab', () => {
   let lab: LabApp

@@ -5,10 +5,10 @@ import { z } from 'zod'
 import { findLab } from '../../fixtures/lab.ts'
 import { dockerOn as dockerIn } from '../../fixtures/docker.ts'
 import { startPrivateRegistry, type PrivateRegistry } from '../../fixtures/privateRegistry.ts'
-import type { ActionOf } from '../../../src/shared/actions/index.ts'
-import { hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { labRepository } from '../../../src/testing/lab/labRepository.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { labRepository } from '#testing/lab/labRepository.ts'
 
 const spec = z.tuple([
   z.object({

@@ -1,14 +1,14 @@
 // Adds, renews and removes a wildcard certificate on a real Traefik, with a client that verifies certificates.
 import { generateKeyPairSync } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { listOwnCertificates } from '../../../src/shared/network/ownCertificates.ts'
-import { readRoot, startAuthorities, visitDomain } from '../../../src/testing/apps/certificateAuthorities.ts'
-import { createAuthority, type TestLeaf } from '../../../src/testing/apps/testCertificates.ts'
-import { hasTraefik } from '../../../src/testing/apps/traefikBinary.ts'
-import { makeTraefikImage } from '../../../src/testing/apps/traefikImage.ts'
-import { dockerOn, formatOperation, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { addressOfNode, hasLab, labInput } from '../../../src/testing/lab/labMachines.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { listOwnCertificates } from '#shared/network/ownCertificates.ts'
+import { readRoot, startAuthorities, visitDomain } from '#testing/apps/certificateAuthorities.ts'
+import { createAuthority, type TestLeaf } from '#testing/apps/testCertificates.ts'
+import { hasTraefik } from '#testing/apps/traefikBinary.ts'
+import { makeTraefikImage } from '#testing/apps/traefikImage.ts'
+import { dockerOn, formatOperation, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { addressOfNode, hasLab, labInput } from '#testing/lab/labMachines.ts'
 
 const TIMEOUT_MS = 600_000
 const SECRET = 'traefik_wildcard.office.test.crt'

@@ -3,12 +3,7 @@
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import {
-  REGISTRY_PORT,
-  registryStack,
-  storeService,
-  swarmRegistry,
-} from '../../../src/shared/apps/swarmRegistry.ts'
+import { REGISTRY_PORT, registryStack, storeService, swarmRegistry } from '#shared/apps/swarmRegistry.ts'
 import {
   addressOfNode,
   hasLab,
@@ -16,10 +11,10 @@ import {
   labInput,
   labScript,
   tryOn,
-} from '../../../src/testing/lab/labMachines.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { labRepository } from '../../../src/testing/lab/labRepository.ts'
-import { packProgram } from '../../../src/testing/lab/substituteImages.ts'
+} from '#testing/lab/labMachines.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { labRepository } from '#testing/lab/labRepository.ts'
+import { packProgram } from '#testing/lab/substituteImages.ts'
 import {
   passwordFile,
   relayImage,

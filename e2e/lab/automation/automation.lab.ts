@@ -4,16 +4,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { hasLab, labNet, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import {
-  automationDraft,
-  type AutomationDraft,
-  type AutomationRun,
-} from '../../../src/shared/state/automation.ts'
-import { removeStack } from '../../../src/testing/lab/labStack.ts'
+import { hasLab, labNet, tryOn } from '#testing/lab/labMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { automationDraft, type AutomationDraft, type AutomationRun } from '#shared/state/automation.ts'
+import { removeStack } from '#testing/lab/labStack.ts'
 
 const registry = 'registry.lab:5000'
 const image = `${registry}/web:1.0`

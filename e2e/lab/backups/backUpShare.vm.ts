@@ -1,17 +1,17 @@
 // Backs up shares that root cannot read, and shares whose server is down.
 import { readFileSync } from 'node:fs'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { fromTar } from '../../../src/testing/backups/fakeNode.ts'
+import { fromTar } from '#testing/backups/fakeNode.ts'
 import {
   openDestination,
   toIncrementalDestination,
   type LabDestination,
-} from '../../../src/testing/backups/labDestination.ts'
-import { canStartLabS3 } from '../../../src/testing/backups/labS3.ts'
-import { obtainRestic } from '../../../src/testing/backups/resticImage.ts'
-import { startS3Server } from '../../../src/testing/backups/s3Fixture.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
+} from '#testing/backups/labDestination.ts'
+import { canStartLabS3 } from '#testing/backups/labS3.ts'
+import { obtainRestic } from '#testing/backups/resticImage.ts'
+import { startS3Server } from '#testing/backups/s3Fixture.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { formatOperation, type LabApp } from '#testing/lab/labApp.ts'
 import {
   isEngine20,
   cleanVm,
@@ -25,8 +25,8 @@ import {
   pipeToVm,
   VM_TIMEOUT_MS,
   vmApp,
-} from '../../../src/testing/lab/vmLab.ts'
-import { needs } from '../../../src/testing/platform/needs.ts'
+} from '#testing/lab/vmLab.ts'
+import { needs } from '#testing/platform/needs.ts'
 
 const SHARE = `src=share,dst=/data,volume-nocopy,volume-opt=type=nfs,volume-opt=device=:/private,"volume-opt=o=addr=${nfsServer},nfsvers=4"`
 const DATABASE = 'SQLite format 3'.padEnd(512)

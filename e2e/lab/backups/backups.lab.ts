@@ -1,18 +1,14 @@
 // Creates, tests and restores backups of real databases and volumes, including after a lost node or connection.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { action as actionSchema, type ActionInput } from '../../../src/shared/actions/index.ts'
-import type { DestinationDraft } from '../../../src/shared/model/data/backupDestination.ts'
-import type { BackupOverview } from '../../../src/shared/storage/backupOverview.ts'
-import { hasLab, labScript, sshTo, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import {
-  isIncremental,
-  type LabDestination,
-  openDestination,
-} from '../../../src/testing/backups/labDestination.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { deployByCli, removeStack } from '../../../src/testing/lab/labStack.ts'
-import { hasS3Server } from '../../../src/testing/backups/s3Fixture.ts'
+import { action as actionSchema, type ActionInput } from '#shared/actions/index.ts'
+import type { DestinationDraft } from '#shared/model/data/backupDestination.ts'
+import type { BackupOverview } from '#shared/storage/backupOverview.ts'
+import { hasLab, labScript, sshTo, tryOn } from '#testing/lab/labMachines.ts'
+import { isIncremental, type LabDestination, openDestination } from '#testing/backups/labDestination.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { deployByCli, removeStack } from '#testing/lab/labStack.ts'
+import { hasS3Server } from '#testing/backups/s3Fixture.ts'
 
 const destination = 'nas'
 const stack = 'shop'

@@ -1,11 +1,11 @@
 // Backs up and restores a real PostgreSQL whose image a project has built.
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { openDestination } from '../../../src/testing/backups/labDestination.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { connectTestApp, formatOperation } from '../../../src/testing/lab/labApp.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { openDestination } from '#testing/backups/labDestination.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { connectTestApp, formatOperation } from '#testing/lab/labApp.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
 
 const BASE = 'registry.lab:5000/postgres:15'
 const files = {

@@ -1,14 +1,14 @@
 // Runs the rule that “Set up backups” creates on a cluster with awkward data, and restores every backup that it keeps.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { DataWithBackups } from '../../../src/shared/storage/backupOverview.ts'
-import { type LabDestination, openDestination } from '../../../src/testing/backups/labDestination.ts'
-import { countCommits, querySqlite, SQLITE_IMAGE } from '../../../src/testing/backups/sqliteApp.ts'
-import { addDefaultRule, KEPT } from '../../../src/testing/backups/defaultRule.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
-import { deployByCli, removeStack } from '../../../src/testing/lab/labStack.ts'
-import { clientOf, runToSuccess } from '../../../src/testing/storage/volumeMigrationFixture.ts'
+import type { DataWithBackups } from '#shared/storage/backupOverview.ts'
+import { type LabDestination, openDestination } from '#testing/backups/labDestination.ts'
+import { countCommits, querySqlite, SQLITE_IMAGE } from '#testing/backups/sqliteApp.ts'
+import { addDefaultRule, KEPT } from '#testing/backups/defaultRule.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
+import { deployByCli, removeStack } from '#testing/lab/labStack.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 const destination = 'bucket'
 const RUNS = 12

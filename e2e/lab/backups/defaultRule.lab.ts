@@ -1,13 +1,13 @@
 // Runs the rule that “Set up backups” creates, at an incremental destination. The rule also saves cluster
 // definitions, which keep expired backups until the end of each run.
 import { afterAll, assert, beforeAll, describe, expect, it } from 'vitest'
-import { canStartLabS3, startLabS3, type LabS3 } from '../../../src/testing/backups/labS3.ts'
-import { addDefaultRule, KEPT } from '../../../src/testing/backups/defaultRule.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
-import { deployByCli, removeStack } from '../../../src/testing/lab/labStack.ts'
-import { clientOf, runToSuccess } from '../../../src/testing/storage/volumeMigrationFixture.ts'
+import { canStartLabS3, startLabS3, type LabS3 } from '#testing/backups/labS3.ts'
+import { addDefaultRule, KEPT } from '#testing/backups/defaultRule.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
+import { deployByCli, removeStack } from '#testing/lab/labStack.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 const destination = 'bucket'
 const MB = 1_000_000

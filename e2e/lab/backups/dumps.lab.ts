@@ -1,11 +1,11 @@
 // Dumps of real databases with unusual settings and data: custom users, ports and folders, large rows, odd
 // names, setup scripts and locks.
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { type LabDestination, openDestination } from '../../../src/testing/backups/labDestination.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
+import { type LabDestination, openDestination } from '#testing/backups/labDestination.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
 
 const REGISTRY = 'registry.lab:5000'
 const TIMEOUT_MS = 400_000

@@ -1,11 +1,11 @@
 // Backs up and restores bind mounts and volumes that bind a folder, on a real swarm.
 import { afterAll, assert, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { action as actionSchema, type ActionInput } from '../../../src/shared/actions/index.ts'
-import type { BackupOverview } from '../../../src/shared/storage/backupOverview.ts'
-import { type LabDestination, openDestination } from '../../../src/testing/backups/labDestination.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, formatOperation, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
+import { action as actionSchema, type ActionInput } from '#shared/actions/index.ts'
+import type { BackupOverview } from '#shared/storage/backupOverview.ts'
+import { type LabDestination, openDestination } from '#testing/backups/labDestination.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, formatOperation, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
 const destination = 'disk'

@@ -1,11 +1,11 @@
 // Tests on a real swarm that health knows where a service's current data is after a move, a node failure and a
 // restore.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { type LabDestination, openDestination } from '../../../src/testing/backups/labDestination.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { clientOf, runToSuccess } from '../../../src/testing/storage/volumeMigrationFixture.ts'
+import { type LabDestination, openDestination } from '#testing/backups/labDestination.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 const TIMEOUT_MS = 120_000
 

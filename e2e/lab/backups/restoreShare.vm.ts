@@ -4,18 +4,9 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
-import {
-  dockerIn,
-  hasVm,
-  image,
-  inVm,
-  nfsServer,
-  VM_TIMEOUT_MS,
-  tryInVm,
-  vmApp,
-} from '../../../src/testing/lab/vmLab.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
+import { dockerIn, hasVm, image, inVm, nfsServer, VM_TIMEOUT_MS, tryInVm, vmApp } from '#testing/lab/vmLab.ts'
 
 const FOLDER = '/srv/nfs/restore'
 const services = { 'restore-a': 2, 'restore-b': 3 }

@@ -3,9 +3,9 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
 import {
   cleanVm,
   dockerIn,
@@ -16,7 +16,7 @@ import {
   tryInVm,
   VM_TIMEOUT_MS,
   vmApp,
-} from '../../../src/testing/lab/vmLab.ts'
+} from '#testing/lab/vmLab.ts'
 
 const EXPORT = '/srv/nfs/host'
 const FOLDER = '/mnt/nas/docs'

@@ -1,16 +1,11 @@
 // Backs up busy SQLite apps with the default options, and checks each restored database with SQLite itself.
 import { afterAll, assert, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { type LabDestination, openDestination } from '../../../src/testing/backups/labDestination.ts'
-import {
-  countCommits,
-  listPauses,
-  querySqlite,
-  SQLITE_IMAGE,
-} from '../../../src/testing/backups/sqliteApp.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, formatOperation, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { type LabDestination, openDestination } from '#testing/backups/labDestination.ts'
+import { countCommits, listPauses, querySqlite, SQLITE_IMAGE } from '#testing/backups/sqliteApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, formatOperation, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
 
 const destination = 'disk'
 const onNode = (script: string): string => labScript('exec', 'node2', 'sh', '-ec', script).trim()

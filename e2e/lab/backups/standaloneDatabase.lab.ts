@@ -1,10 +1,10 @@
 // Backs up the files of a real PostgreSQL that runs outside the swarm.
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { openDestination, type LabDestination } from '../../../src/testing/backups/labDestination.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { connectTestApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { openDestination, type LabDestination } from '#testing/backups/labDestination.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { connectTestApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
 
 const IMAGE = 'registry.lab:5000/postgres:15'
 const ROWS = 60_000

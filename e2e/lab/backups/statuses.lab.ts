@@ -1,10 +1,10 @@
 // Tests the status, size check, restore test and retention of a volume's backups, on a real swarm.
 import { afterAll, assert, beforeAll, describe, expect, it } from 'vitest'
-import { type LabDestination, openDestination } from '../../../src/testing/backups/labDestination.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
-import { clientOf, runToSuccess } from '../../../src/testing/storage/volumeMigrationFixture.ts'
+import { type LabDestination, openDestination } from '#testing/backups/labDestination.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 const destination = 'disk'
 const LARGE_BYTES = 2_000_000

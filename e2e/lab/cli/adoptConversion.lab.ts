@@ -4,16 +4,11 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
-import {
-  requestFromNodes,
-  webFiles,
-  webService,
-  writeNotesFiles,
-} from '../../../src/testing/compose/notesProject.ts'
-import { ProjectServer } from '../../../src/testing/compose/projectServer.ts'
-import { connectTestApp, formatOperation } from '../../../src/testing/lab/labApp.ts'
-import { importNginx, pipeToLab } from '../../../src/testing/lab/substituteImages.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
+import { requestFromNodes, webFiles, webService, writeNotesFiles } from '#testing/compose/notesProject.ts'
+import { ProjectServer } from '#testing/compose/projectServer.ts'
+import { connectTestApp, formatOperation } from '#testing/lab/labApp.ts'
+import { importNginx, pipeToLab } from '#testing/lab/substituteImages.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
 
 const service = webService.replace(/ports: .*/, 'ports: ["127.0.0.1:8090:80", "8091:80"]')
 

@@ -2,14 +2,14 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { hasTraefik } from '../../../src/testing/apps/traefikBinary.ts'
-import { makeTraefikImage } from '../../../src/testing/apps/traefikImage.ts'
-import { projectA, pushBaseImages } from '../../../src/testing/compose/ordinaryProjects.ts'
-import { httpsSite, requestVersion, startTraffic } from '../../../src/testing/compose/siteTraffic.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { labInputFor } from '../../../src/testing/lab/labMachines.ts'
-import { pipeToLab } from '../../../src/testing/lab/substituteImages.ts'
-import { createProjectFolder, labTerminal, type Files } from '../../../src/testing/stacks/projectFolder.ts'
+import { hasTraefik } from '#testing/apps/traefikBinary.ts'
+import { makeTraefikImage } from '#testing/apps/traefikImage.ts'
+import { projectA, pushBaseImages } from '#testing/compose/ordinaryProjects.ts'
+import { httpsSite, requestVersion, startTraffic } from '#testing/compose/siteTraffic.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { labInputFor } from '#testing/lab/labMachines.ts'
+import { pipeToLab } from '#testing/lab/substituteImages.ts'
+import { createProjectFolder, labTerminal, type Files } from '#testing/stacks/projectFolder.ts'
 
 const TIMEOUT_MS = 900_000
 const STAGES = ['production', 'staging']

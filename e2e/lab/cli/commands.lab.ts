@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { dockerOn } from '../../../src/testing/lab/labApp.ts'
-import { addressOfNode, hasLab, lab, tryOn } from '../../../src/testing/lab/labMachines.ts'
+import { dockerOn } from '#testing/lab/labApp.ts'
+import { addressOfNode, hasLab, lab, tryOn } from '#testing/lab/labMachines.ts'
 
 const execute = promisify(execFile)
 const IMAGE = 'registry.lab:5000/web'

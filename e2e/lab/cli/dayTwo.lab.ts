@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
 import { ensureBuilt } from '../../../scripts/ensureBuilt.ts'
-import { shellLine } from '../../../src/shared/text/shellQuote.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
 
 const swarmdeck = shellLine([process.execPath, join(import.meta.dirname, '../../../out/main/cli.js')])
 const postgres = 'registry.lab:5000/postgres:15'

@@ -2,12 +2,12 @@
 import type * as Dns from 'node:dns/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
-import { startAuthorities, visitDomain } from '../../../src/testing/apps/certificateAuthorities.ts'
-import { hasTraefik } from '../../../src/testing/apps/traefikBinary.ts'
-import { makeTraefikImage } from '../../../src/testing/apps/traefikImage.ts'
-import { connectTestApp } from '../../../src/testing/lab/labApp.ts'
-import { labInputFor } from '../../../src/testing/lab/labMachines.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
+import { startAuthorities, visitDomain } from '#testing/apps/certificateAuthorities.ts'
+import { hasTraefik } from '#testing/apps/traefikBinary.ts'
+import { makeTraefikImage } from '#testing/apps/traefikImage.ts'
+import { connectTestApp } from '#testing/lab/labApp.ts'
+import { labInputFor } from '#testing/lab/labMachines.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
 
 /** The DNS records that the commands see. */
 const records = vi.hoisted(() => new Map<string, string>())

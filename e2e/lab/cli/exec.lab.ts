@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { writeFiles } from '../../../src/testing/stacks/projectFolder.ts'
+import { writeFiles } from '#testing/stacks/projectFolder.ts'
 
 const CLI = `${process.execPath} ${join(import.meta.dirname, '../../../src/cli/index.ts')}`
 const EXEC = `${CLI} exec -p shop`

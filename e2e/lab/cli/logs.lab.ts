@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
 
 test.skipIf(!canStartLab)('logs fails if Docker hangs on a truncated log', { timeout: 400_000 }, async () => {
   const lab = await freshLab({ hosts: 2, managers: 1 })

@@ -1,16 +1,16 @@
 // noDowntime.vm.ts covers the routing mesh, and project C, whose nginx needs IPVS to reach its server.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { proxyImage } from '../../../src/shared/network/proxyService.ts'
-import { hasTraefik } from '../../../src/testing/apps/traefikBinary.ts'
-import { makeTraefikImage } from '../../../src/testing/apps/traefikImage.ts'
-import { checkedServer, startSite } from '../../../src/testing/compose/deployUnderTraffic.ts'
-import { projectA, projectB, pushBaseImages, toFiles } from '../../../src/testing/compose/ordinaryProjects.ts'
-import { httpsSite } from '../../../src/testing/compose/siteTraffic.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { labInputFor } from '../../../src/testing/lab/labMachines.ts'
-import { pipeToLab } from '../../../src/testing/lab/substituteImages.ts'
-import { labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
+import { proxyImage } from '#shared/network/proxyService.ts'
+import { hasTraefik } from '#testing/apps/traefikBinary.ts'
+import { makeTraefikImage } from '#testing/apps/traefikImage.ts'
+import { checkedServer, startSite } from '#testing/compose/deployUnderTraffic.ts'
+import { projectA, projectB, pushBaseImages, toFiles } from '#testing/compose/ordinaryProjects.ts'
+import { httpsSite } from '#testing/compose/siteTraffic.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { labInputFor } from '#testing/lab/labMachines.ts'
+import { pipeToLab } from '#testing/lab/substituteImages.ts'
+import { labTerminal } from '#testing/stacks/projectFolder.ts'
 
 const TIMEOUT_MS = 1_200_000
 // Without IPVS, the lab needs a host port and dnsrr.

@@ -3,17 +3,11 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { hasTraefik } from '../../../src/testing/apps/traefikBinary.ts'
-import { makeTraefikImage } from '../../../src/testing/apps/traefikImage.ts'
-import { checkedServer, startSite } from '../../../src/testing/compose/deployUnderTraffic.ts'
-import {
-  projectA,
-  projectB,
-  projectC,
-  pushBaseImages,
-  toFiles,
-} from '../../../src/testing/compose/ordinaryProjects.ts'
-import { httpsSite } from '../../../src/testing/compose/siteTraffic.ts'
+import { hasTraefik } from '#testing/apps/traefikBinary.ts'
+import { makeTraefikImage } from '#testing/apps/traefikImage.ts'
+import { checkedServer, startSite } from '#testing/compose/deployUnderTraffic.ts'
+import { projectA, projectB, projectC, pushBaseImages, toFiles } from '#testing/compose/ordinaryProjects.ts'
+import { httpsSite } from '#testing/compose/siteTraffic.ts'
 import {
   cleanVm,
   copyDatabaseImages,
@@ -24,7 +18,7 @@ import {
   pipeToVm,
   VM_TIMEOUT_MS,
   writeVmSshConfig,
-} from '../../../src/testing/lab/vmLab.ts'
+} from '#testing/lab/vmLab.ts'
 
 /** Returns a user's terminal, and a socket that leads to a node's port. */
 function connect(node: number, port: number) {

@@ -1,9 +1,9 @@
 // The checks of `up` that depend on what real nodes have and do.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { ipvsCheckScript } from '../../../src/main/core/nodeConnections/readSystemDetails.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { createProjectFolder, labTerminal, type Files } from '../../../src/testing/stacks/projectFolder.ts'
+import { ipvsCheckScript } from '#core/nodeConnections/readSystemDetails.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { createProjectFolder, labTerminal, type Files } from '#testing/stacks/projectFolder.ts'
 
 const compose = (settings: string, rest = ''): Files => ({
   'compose.yaml': `services:

@@ -13,14 +13,14 @@ import {
   requestFromNodes,
   staticFiles,
   writeNotesFiles,
-} from '../../../src/testing/compose/notesProject.ts'
-import { openDestination } from '../../../src/testing/backups/labDestination.ts'
-import { libraryFiles, siteFiles } from '../../../src/testing/compose/siteProject.ts'
-import { connectTestApp, formatOperation } from '../../../src/testing/lab/labApp.ts'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import type { StackRevision } from '../../../src/shared/model/swarm/stack.ts'
-import { createProjectFolder, labTerminal, type Files } from '../../../src/testing/stacks/projectFolder.ts'
-import { TestRepository } from '../../../src/testing/stacks/repositoryFixture.ts'
+} from '#testing/compose/notesProject.ts'
+import { openDestination } from '#testing/backups/labDestination.ts'
+import { libraryFiles, siteFiles } from '#testing/compose/siteProject.ts'
+import { connectTestApp, formatOperation } from '#testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { StackRevision } from '#shared/model/swarm/stack.ts'
+import { createProjectFolder, labTerminal, type Files } from '#testing/stacks/projectFolder.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 
 const SEED = Number(process.env['SEED'] ?? 1)
 const KINDS = [

@@ -1,8 +1,8 @@
 // Checks on real Docker that containers get a project's values, and that only setup services stay stopped.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { createProjectFolder, labTerminal, type Files } from '../../../src/testing/stacks/projectFolder.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { createProjectFolder, labTerminal, type Files } from '#testing/stacks/projectFolder.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
 /** The lab's kernel may lack IPVS. */

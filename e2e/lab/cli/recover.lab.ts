@@ -1,11 +1,11 @@
 // Releases that Docker accepts and the site check fails, behind a real Traefik.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
-import { startAuthorities, visitDomain } from '../../../src/testing/apps/certificateAuthorities.ts'
-import { hasTraefik } from '../../../src/testing/apps/traefikBinary.ts'
-import { makeTraefikImage } from '../../../src/testing/apps/traefikImage.ts'
-import { labInputFor } from '../../../src/testing/lab/labMachines.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
+import { startAuthorities, visitDomain } from '#testing/apps/certificateAuthorities.ts'
+import { hasTraefik } from '#testing/apps/traefikBinary.ts'
+import { makeTraefikImage } from '#testing/apps/traefikImage.ts'
+import { labInputFor } from '#testing/lab/labMachines.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
 
 // Without IPVS, the lab needs dnsrr. The server ignores SIGTERM.
 const toFiles = (check: string) => ({

@@ -1,8 +1,8 @@
 // A visitor still gets an upload after the project is refactored.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { createProjectFolder, labTerminal, type Files } from '../../../src/testing/stacks/projectFolder.ts'
-import { TestRepository } from '../../../src/testing/stacks/repositoryFixture.ts'
+import { createProjectFolder, labTerminal, type Files } from '#testing/stacks/projectFolder.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
 const service = (name: string, mounts: string, replicas = 1, source = `image: "${IMAGE}"`) =>

@@ -11,10 +11,10 @@ import {
   webFiles,
   webService,
   writeNotesFiles,
-} from '../../../src/testing/compose/notesProject.ts'
-import { connectTestApp, formatOperation } from '../../../src/testing/lab/labApp.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
-import { TestRepository } from '../../../src/testing/stacks/repositoryFixture.ts'
+} from '#testing/compose/notesProject.ts'
+import { connectTestApp, formatOperation } from '#testing/lab/labApp.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 
 const RELEASE = '2bfca8d50'
 const root = join(import.meta.dirname, '../../..')

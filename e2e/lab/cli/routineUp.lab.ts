@@ -1,7 +1,7 @@
 // A routine `up`, `rollback` or `down -v` harms nothing that runs.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { createProjectFolder, labTerminal, type Files } from '../../../src/testing/stacks/projectFolder.ts'
+import { createProjectFolder, labTerminal, type Files } from '#testing/stacks/projectFolder.ts'
 
 const REGISTRY = 'registry.lab:5000'
 const ON_WORKER = 'deploy: { endpoint_mode: dnsrr, placement: { constraints: [node.role==worker] } }'

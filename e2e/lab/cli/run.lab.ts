@@ -2,11 +2,11 @@
 import { Writable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { contract } from '../../../src/shared/contract/index.ts'
-import { localClient } from '../../../src/shared/rpc/localClient.ts'
-import { testApp } from '../../../src/testing/appFixture.ts'
-import { labInputFor } from '../../../src/testing/lab/labMachines.ts'
-import { createProjectFolder, labTerminal, type Files } from '../../../src/testing/stacks/projectFolder.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { labInputFor } from '#testing/lab/labMachines.ts'
+import { createProjectFolder, labTerminal, type Files } from '#testing/stacks/projectFolder.ts'
 
 const BASE = 'registry.lab:5000/web:1.0'
 const WEB = `image: ${BASE}, restart: always, stop_grace_period: 1s`

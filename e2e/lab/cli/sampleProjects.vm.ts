@@ -4,13 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import {
-  sampleProjects,
-  sendProbe,
-  writeProject,
-  type ProbeTarget,
-} from '../../../src/testing/compose/sampleProjects.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import { sampleProjects, sendProbe, writeProject, type ProbeTarget } from '#testing/compose/sampleProjects.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   cleanVm,
   copyDatabaseImages,
@@ -20,10 +15,10 @@ import {
   nodeAddress,
   VM_TIMEOUT_MS,
   writeVmSshConfig,
-} from '../../../src/testing/lab/vmLab.ts'
+} from '#testing/lab/vmLab.ts'
 import { runCommand } from '../../../src/cli/stack/runCommand.ts'
 import { createPrinter } from '../../../src/cli/stack/terminal.ts'
-import { fakeStreams } from '../../../src/testing/stacks/fakeStreams.ts'
+import { fakeStreams } from '#testing/stacks/fakeStreams.ts'
 
 const addresses = [1, 2, 3].map(nodeAddress)
 const target: ProbeTarget = {

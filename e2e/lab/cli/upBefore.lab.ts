@@ -1,8 +1,8 @@
 // `up --before` with a real PostgreSQL that starts slowly, and has no health check and no dependent.
 import { expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
-import { pause } from '../../../src/shared/util/pause.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
+import { pause } from '#shared/util/pause.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
 
 const POSTGRES = 'registry.lab:5000/postgres:15'
 const BASE = 'registry.lab:5000/base:1'

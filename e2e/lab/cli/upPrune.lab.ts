@@ -1,11 +1,11 @@
 // Renames a project's service with `up --prune`, on a real swarm with a real Traefik.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
-import { startAuthorities, visitDomain } from '../../../src/testing/apps/certificateAuthorities.ts'
-import { hasTraefik } from '../../../src/testing/apps/traefikBinary.ts'
-import { makeTraefikImage } from '../../../src/testing/apps/traefikImage.ts'
-import { labInputFor } from '../../../src/testing/lab/labMachines.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
+import { startAuthorities, visitDomain } from '#testing/apps/certificateAuthorities.ts'
+import { hasTraefik } from '#testing/apps/traefikBinary.ts'
+import { makeTraefikImage } from '#testing/apps/traefikImage.ts'
+import { labInputFor } from '#testing/lab/labMachines.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
 
 const toFiles = (name: string, more = '') => ({
   'compose.yaml': `services:

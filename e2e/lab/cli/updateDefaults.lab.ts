@@ -1,7 +1,7 @@
 // The update defaults that depend on real images. noDowntime.lab.ts counts the requests.
 import { expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
 
 const WEB = 'registry.lab:5000/web:1.0'
 const CHECKED = 'registry.lab:5000/checked:1'

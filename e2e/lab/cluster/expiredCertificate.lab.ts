@@ -4,15 +4,10 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
-import {
-  freshFolder,
-  startLabInstance,
-  removeFolder,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
+import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
 import { decryptNodeKey } from '../../../src/main/features/cluster/raftState/decryptNodeKey.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 
 const certificates = '/var/lib/docker/swarm/certificates'
 /** A custom CA lets the test issue an expired certificate. */

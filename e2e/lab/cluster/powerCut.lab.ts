@@ -2,16 +2,11 @@
 // Needs two CPUs. With one CPU and the lab's files in memory, Docker loses overlay networking at nearly every unlock.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { keychain } from '../../../src/testing/appFixture.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import {
-  freshFolder,
-  removeFolder,
-  startLabInstance,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { keychain } from '#testing/appFixture.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { freshFolder, removeFolder, startLabInstance, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
 
 const NODES = ['node1', 'node2', 'node3']
 const TIMEOUT_MS = 180_000

@@ -4,18 +4,18 @@ import { readFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { Operation } from '../../../src/shared/state/operation.ts'
-import type { Backup } from '../../../src/shared/model/swarm/swarm.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
 import {
   atStep,
   freshFolder,
   startLabInstance,
   removeFolder,
   type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { killDuringStep } from '../../../src/testing/lab/killDuringStep.ts'
+} from '#testing/lab/isolatedLabApp.ts'
+import { killDuringStep } from '#testing/lab/killDuringStep.ts'
 
 const running = { state: 'running' } as const
 

@@ -2,16 +2,16 @@
 // that failed restores are reverted.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { Backup } from '../../../src/shared/model/swarm/swarm.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
 import {
   atStep,
   freshFolder,
   startLabInstance,
   removeFolder,
   type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
+} from '#testing/lab/isolatedLabApp.ts'
 
 describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
   const folder = freshFolder()

@@ -1,14 +1,9 @@
 // Quorum loss on real managers: the diagnosis of each manager, and forcing a new cluster with and without autolock.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
-import {
-  freshFolder,
-  startLabInstance,
-  removeFolder,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
+import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 
 describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 }, () => {
   const folder = freshFolder()

@@ -1,8 +1,8 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { freshFolder, removeFolder, startLabInstance } from '../../../src/testing/lab/isolatedLabApp.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { freshFolder, removeFolder, startLabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
 
 describe.skipIf(!canStartLab)('a restart of Docker, on the lab', { timeout: 600_000 }, () => {
   it('keeps a service with its data, and leaves no pin', async () => {

@@ -1,10 +1,10 @@
 // Restores the host folders of a lost node, on a real swarm.
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { openDestination } from '../../../src/testing/backups/labDestination.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, formatOperation, labApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
-import { deployByCli } from '../../../src/testing/lab/labStack.ts'
+import { openDestination } from '#testing/backups/labDestination.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, formatOperation, labApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
+import { deployByCli } from '#testing/lab/labStack.ts'
 
 const TIMEOUT_MS = 600_000
 const destination = 'disk'

@@ -1,14 +1,14 @@
 // Rebuilds a cluster that keeps its data in host folders on fewer, empty servers, with only S3 and the passphrase.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { contract } from '../../../src/shared/contract/index.ts'
-import { localClient } from '../../../src/shared/rpc/localClient.ts'
-import { hasS3Server } from '../../../src/testing/backups/s3Fixture.ts'
-import { type LabDestination, openDestination } from '../../../src/testing/backups/labDestination.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, formatOperation, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { deployByCli, removeStack } from '../../../src/testing/lab/labStack.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { hasS3Server } from '#testing/backups/s3Fixture.ts'
+import { type LabDestination, openDestination } from '#testing/backups/labDestination.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, formatOperation, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
+import { deployByCli, removeStack } from '#testing/lab/labStack.ts'
 
 const TIMEOUT_MS = 600_000
 const destination = 's3'

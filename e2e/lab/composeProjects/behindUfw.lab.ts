@@ -1,10 +1,10 @@
 // Converts projects on a server with ufw, and follows each plan's advice.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { ProjectServer } from '../../../src/testing/compose/projectServer.ts'
-import { STOP, WEB } from '../../../src/testing/compose/sampleProjects.ts'
-import { connectTestApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { importNginx, pipeToLab } from '../../../src/testing/lab/substituteImages.ts'
+import { ProjectServer } from '#testing/compose/projectServer.ts'
+import { STOP, WEB } from '#testing/compose/sampleProjects.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
+import { importNginx, pipeToLab } from '#testing/lab/substituteImages.ts'
 
 const projectOf = (name: string, settings: string, others = '') => ({
   name,

@@ -1,15 +1,15 @@
 // Tests what a conversion checks before it stops a project, and the way back after an interruption.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   atStep,
   freshFolder,
   removeFolder,
   startLabInstance,
   type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
+} from '#testing/lab/isolatedLabApp.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
 const web = (settings: string, rest = '') =>

@@ -2,14 +2,9 @@
 // verifies the results.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
-import {
-  freshFolder,
-  startLabInstance,
-  removeFolder,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
+import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 
 const source = (
   yaml: string,

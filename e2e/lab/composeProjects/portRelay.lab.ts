@@ -1,15 +1,10 @@
 // Tests the port relay of a converted project with a real nginx.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import {
-  freshFolder,
-  removeFolder,
-  startLabInstance,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
-import { importNginx, pipeToLab } from '../../../src/testing/lab/substituteImages.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { freshFolder, removeFolder, startLabInstance, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
+import { importNginx, pipeToLab } from '#testing/lab/substituteImages.ts'
 
 const SETTINGS = 'image: registry.lab:5000/web:1.0, stop_grace_period: 1s, deploy: { endpoint_mode: dnsrr }'
 const SERVER = 'entrypoint: [nc, -ll, -p, "7", -e, cat], healthcheck: { disable: true }'

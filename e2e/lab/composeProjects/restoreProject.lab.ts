@@ -1,9 +1,9 @@
 // Tests a conversion that loses its site, and the way back with the real Compose.
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { freshFolder, removeFolder, startLabInstance } from '../../../src/testing/lab/isolatedLabApp.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { freshFolder, removeFolder, startLabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
 
 const FOLDER = '/opt/a$b, old'
 const FILE = `services:

@@ -4,23 +4,19 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { pinnedImage } from '../../../src/shared/imageTags.ts'
-import { hasTraefik, obtainTraefik } from '../../../src/testing/apps/traefikBinary.ts'
-import { ProjectServer } from '../../../src/testing/compose/projectServer.ts'
-import {
-  runningProjects,
-  SHARED_NETWORK,
-  traefikProjects,
-} from '../../../src/testing/compose/runningProjects.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
+import { hasTraefik, obtainTraefik } from '#testing/apps/traefikBinary.ts'
+import { ProjectServer } from '#testing/compose/projectServer.ts'
+import { runningProjects, SHARED_NETWORK, traefikProjects } from '#testing/compose/runningProjects.ts'
 import {
   sampleProjects,
   STOP,
   WEB,
   type ProbeTarget,
   type SampleProject,
-} from '../../../src/testing/compose/sampleProjects.ts'
-import { connectTestApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { importImage, packProgram, pipeToLab } from '../../../src/testing/lab/substituteImages.ts'
+} from '#testing/compose/sampleProjects.ts'
+import { connectTestApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { importImage, packProgram, pipeToLab } from '#testing/lab/substituteImages.ts'
 
 const projects = [...sampleProjects, ...runningProjects].filter(({ needsIpvs }) => !needsIpvs)
 const convertible = projects.filter(({ refused }) => refused === undefined)

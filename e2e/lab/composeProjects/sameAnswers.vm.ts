@@ -1,10 +1,10 @@
 // Like sameAnswers.lab.ts, for the projects that need IPVS. Only the VM's kernel is sure to have it.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { ProjectServer } from '../../../src/testing/compose/projectServer.ts'
-import { HOST_NGINX_CONFIG, runningProjects } from '../../../src/testing/compose/runningProjects.ts'
-import { sampleProjects, sendProbe, type ProbeTarget } from '../../../src/testing/compose/sampleProjects.ts'
-import type { LabApp } from '../../../src/testing/lab/labApp.ts'
-import { importNginx, packProgram, type PipeToHost } from '../../../src/testing/lab/substituteImages.ts'
+import { ProjectServer } from '#testing/compose/projectServer.ts'
+import { HOST_NGINX_CONFIG, runningProjects } from '#testing/compose/runningProjects.ts'
+import { sampleProjects, sendProbe, type ProbeTarget } from '#testing/compose/sampleProjects.ts'
+import type { LabApp } from '#testing/lab/labApp.ts'
+import { importNginx, packProgram, type PipeToHost } from '#testing/lab/substituteImages.ts'
 import {
   cleanVm,
   hasVm,
@@ -16,7 +16,7 @@ import {
   pipeToVm,
   VM_TIMEOUT_MS,
   vmApp,
-} from '../../../src/testing/lab/vmLab.ts'
+} from '#testing/lab/vmLab.ts'
 
 const projects = [...sampleProjects, ...runningProjects].filter(({ needsIpvs }) => needsIpvs)
 

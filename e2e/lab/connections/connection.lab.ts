@@ -5,14 +5,14 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { AppError } from '../../../src/shared/errors.ts'
-import { type Endpoint, type LinkState } from '../../../src/shared/model/connection.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { EngineConnection } from '../../../src/main/core/docker/connection/connection.ts'
-import { defaultHeartbeatTiming } from '../../../src/main/core/docker/connection/heartbeat.ts'
-import { parseHostKey, trustHostKey } from '../../../src/main/core/ssh/hostKeys.ts'
-import type { TransportDeps } from '../../../src/main/core/dockerEndpoints/transportDeps.ts'
-import { testConnection } from '../../../src/main/core/docker/connection/testConnection.ts'
+import { AppError } from '#shared/errors.ts'
+import { type Endpoint, type LinkState } from '#shared/model/connection.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { EngineConnection } from '#core/docker/connection/connection.ts'
+import { defaultHeartbeatTiming } from '#core/docker/connection/heartbeat.ts'
+import { parseHostKey, trustHostKey } from '#core/ssh/hostKeys.ts'
+import type { TransportDeps } from '#core/dockerEndpoints/transportDeps.ts'
+import { testConnection } from '#core/docker/connection/testConnection.ts'
 import {
   addressOfNode,
   hasLab,
@@ -21,7 +21,7 @@ import {
   labNet,
   labScript,
   sshTo,
-} from '../../../src/testing/lab/labMachines.ts'
+} from '#testing/lab/labMachines.ts'
 
 const fingerprintOf = (node: number): string =>
   parseHostKey(Buffer.from(hostKeyOfNode(node).split(' ')[1] ?? '', 'base64')).fingerprint

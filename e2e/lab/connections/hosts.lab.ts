@@ -2,14 +2,14 @@
 import { createHash } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { Endpoint } from '../../../src/shared/model/connection.ts'
-import type { TransportDeps } from '../../../src/main/core/dockerEndpoints/transportDeps.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import type { Host } from '../../../src/main/core/hosts/host.ts'
-import { hasLab, labDeps, labScript, sshTo, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { openHost } from '../../../src/main/core/hosts/openHost.ts'
-import { SshHost } from '../../../src/main/core/hosts/sshHost.ts'
-import { RejectedPasswords } from '../../../src/main/core/hosts/sudoPassword.ts'
+import type { Endpoint } from '#shared/model/connection.ts'
+import type { TransportDeps } from '#core/dockerEndpoints/transportDeps.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { hasLab, labDeps, labScript, sshTo, tryOn } from '#testing/lab/labMachines.ts'
+import { openHost } from '#core/hosts/openHost.ts'
+import { SshHost } from '#core/hosts/sshHost.ts'
+import { RejectedPasswords } from '#core/hosts/sudoPassword.ts'
 
 const neverAborted = new AbortController().signal
 const password = { kind: 'password' } as const

@@ -2,12 +2,12 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { contract } from '../../../src/shared/contract/index.ts'
-import type { LinkState } from '../../../src/shared/model/connection.ts'
-import { isOffline } from '../../../src/shared/state/connectionStatus.ts'
-import { localClient } from '../../../src/shared/rpc/localClient.ts'
-import { testApp, type TestApp } from '../../../src/testing/appFixture.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import { contract } from '#shared/contract/index.ts'
+import type { LinkState } from '#shared/model/connection.ts'
+import { isOffline } from '#shared/state/connectionStatus.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { testApp, type TestApp } from '#testing/appFixture.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 
 describe.skipIf(!canStartLab)('going offline, on the lab', () => {
   let lab: FreshLab

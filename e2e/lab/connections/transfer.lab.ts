@@ -4,19 +4,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { localDeps } from '../../../src/testing/docker/hostFixture.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { openHost } from '../../../src/main/core/hosts/openHost.ts'
-import { getSshPool } from '../../../src/main/core/ssh/sshPool.ts'
-import { authorizeScript } from '../../../src/main/core/transfer/directLogin.ts'
-import { createId, WAITING_LINE } from '../../../src/main/core/transfer/nodePipe.ts'
+import { localDeps } from '#testing/docker/hostFixture.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { openHost } from '#core/hosts/openHost.ts'
+import { getSshPool } from '#core/ssh/sshPool.ts'
+import { authorizeScript } from '#core/transfer/directLogin.ts'
+import { createId, WAITING_LINE } from '#core/transfer/nodePipe.ts'
 import {
   openTransfer,
   predictRoute,
   type PipeCommand,
   type Transfer,
   type TransferEnds,
-} from '../../../src/main/core/transfer/transfer.ts'
+} from '#core/transfer/transfer.ts'
 
 const { signal } = new AbortController()
 const NODES = ['node1', 'node2']

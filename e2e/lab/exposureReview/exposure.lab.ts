@@ -3,14 +3,8 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { connectTestApp, formatOperation, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import {
-  addressOfNode,
-  hasLab,
-  hostKeyOfNode,
-  labScript,
-  sshTo,
-} from '../../../src/testing/lab/labMachines.ts'
+import { connectTestApp, formatOperation, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { addressOfNode, hasLab, hostKeyOfNode, labScript, sshTo } from '#testing/lab/labMachines.ts'
 
 const shellOn = (node: number, script: string): string => labScript('exec', `node${node}`, 'sh', '-c', script)
 const check = ({ app, connectionId, context }: LabApp) =>

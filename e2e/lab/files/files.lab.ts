@@ -1,14 +1,14 @@
 // Tests the files of volumes and host paths on real Docker, without a running task.
 import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { FileLocation } from '../../../src/shared/model/containers/containerFile.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, formatOperation, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
-import { filesAt } from '../../../src/testing/storage/filesAt.ts'
-import { stub } from '../../../src/testing/stub.ts'
-import * as fileHelpers from '../../../src/main/core/containers/fileHelpers.ts'
-import * as helperImage from '../../../src/main/core/images/helperImage.ts'
+import type { FileLocation } from '#shared/model/containers/containerFile.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, formatOperation, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
+import { filesAt } from '#testing/storage/filesAt.ts'
+import { stub } from '#testing/stub.ts'
+import * as fileHelpers from '#core/containers/fileHelpers.ts'
+import * as helperImage from '#core/images/helperImage.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 const sh = (script: string): string => labScript('exec', 'node1', 'sh', '-ec', script).trim()

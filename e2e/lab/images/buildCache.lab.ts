@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
-import { MIB } from '../../../src/shared/util/unitSizes.ts'
-import { connectTestApp } from '../../../src/testing/lab/labApp.ts'
+import { MIB } from '#shared/util/unitSizes.ts'
+import { connectTestApp } from '#testing/lab/labApp.ts'
 
 const BASE = 'registry.lab:5000/web:1.0'
 /** With the base image in the node's list, the containerd store marks all of this cache as shared. */

@@ -1,7 +1,7 @@
 // Builds images on the test swarm and pushes them to its local registry.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
-import { labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
+import { labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
 
 describe.skipIf(!hasLab)('building an image, on the lab', () => {
   let lab: LabApp

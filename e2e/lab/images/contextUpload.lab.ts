@@ -2,11 +2,11 @@
 import { chmodSync, mkdirSync, rmSync, symlinkSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { dockerOn } from '../../../src/testing/lab/labApp.ts'
-import { labConnection } from '../../../src/testing/lab/labConnection.ts'
-import { hasLab } from '../../../src/testing/lab/labMachines.ts'
-import { createProjectFolder, type Files } from '../../../src/testing/stacks/projectFolder.ts'
-import type { EngineConnection } from '../../../src/main/core/docker/connection/connection.ts'
+import { dockerOn } from '#testing/lab/labApp.ts'
+import { labConnection } from '#testing/lab/labConnection.ts'
+import { hasLab } from '#testing/lab/labMachines.ts'
+import { createProjectFolder, type Files } from '#testing/stacks/projectFolder.ts'
+import type { EngineConnection } from '#core/docker/connection/connection.ts'
 import {
   applyIgnoreFile,
   contextFromFiles,

@@ -1,9 +1,9 @@
 // Image pruning on a real swarm. Images that services or rollbacks need are kept, and one failing node does
 // not block the others.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import type { ImageInventory } from '../../../src/shared/model/containers/image.ts'
-import { hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import type { ImageInventory } from '#shared/model/containers/image.ts'
+import { hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
 
 const registry = 'registry.lab:5000'
 const nodes = ['node1', 'node2', 'node3']

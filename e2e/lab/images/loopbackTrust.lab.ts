@@ -4,12 +4,12 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { swarmRegistry } from '../../../src/shared/apps/swarmRegistry.ts'
-import { AppError } from '../../../src/shared/errors.ts'
-import { isVersionBelow } from '../../../src/shared/util/compareVersions.ts'
-import { connectTestApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { labRepository } from '../../../src/testing/lab/labRepository.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
+import { swarmRegistry } from '#shared/apps/swarmRegistry.ts'
+import { AppError } from '#shared/errors.ts'
+import { isVersionBelow } from '#shared/util/compareVersions.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
+import { labRepository } from '#testing/lab/labRepository.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
 
 const NODES = [1, 2, 3]
 const files = {

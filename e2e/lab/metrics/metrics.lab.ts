@@ -1,20 +1,13 @@
 // Compares container metrics with `docker stats` on the same node, over SSH and through a jump host.
 import { readFileSync, rmSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { HandlerContext } from '../../../src/shared/contract/index.ts'
-import type { ClusterMetrics, TaskMetrics } from '../../../src/shared/model/metrics.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
+import type { ClusterMetrics, TaskMetrics } from '#shared/model/metrics.ts'
 import type { App } from '../../../src/main/app.ts'
-import { testApp } from '../../../src/testing/appFixture.ts'
-import {
-  addressOfNode,
-  hasLab,
-  labDeps,
-  labScript,
-  sshTo,
-  tryOn,
-} from '../../../src/testing/lab/labMachines.ts'
-import type { TransportDeps } from '../../../src/main/core/dockerEndpoints/transportDeps.ts'
-import { dockerOn } from '../../../src/testing/lab/labApp.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { addressOfNode, hasLab, labDeps, labScript, sshTo, tryOn } from '#testing/lab/labMachines.ts'
+import type { TransportDeps } from '#core/dockerEndpoints/transportDeps.ts'
+import { dockerOn } from '#testing/lab/labApp.ts'
 
 const stop = new AbortController()
 const context: HandlerContext = { signal: stop.signal, caller: { via: 'desktop', user: 'ana' } }

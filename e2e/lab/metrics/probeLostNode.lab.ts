@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { labApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { labApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
 
 const TIMEOUT_MS = 150_000
 

@@ -3,14 +3,9 @@ import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { pause } from '../../../src/shared/util/pause.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
-import {
-  freshFolder,
-  removeFolder,
-  startLabInstance,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
+import { pause } from '#shared/util/pause.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
+import { freshFolder, removeFolder, startLabInstance, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
 
 const NODES = ['node1', 'node2', 'node3']
 const BOOT_ID_PATH = '/proc/sys/kernel/random/boot_id'

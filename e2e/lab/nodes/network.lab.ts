@@ -2,11 +2,11 @@
 // report the blocked direction and the rule. The health warning must disappear once the rule is removed.
 import { existsSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { sendRequest, startTestHost } from '../../../src/testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 import type { WebHost } from '../../../src/main/server/webServer.ts'
-import { addressOfNode, hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import { addressOfNode, hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
 
 const TIMEOUT_MS = 5 * 60_000
 

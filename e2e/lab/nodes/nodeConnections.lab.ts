@@ -1,13 +1,13 @@
 // Uses the app to test connections to the nodes of a real swarm.
 import { rmSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { HandlerContext } from '../../../src/shared/contract/index.ts'
-import type { Endpoint } from '../../../src/shared/model/connection.ts'
-import type { NodeConnectionInfo } from '../../../src/shared/model/nodeConnection.ts'
-import type { NodeCertificate } from '../../../src/shared/model/swarm/swarm.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
+import type { Endpoint } from '#shared/model/connection.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import type { NodeCertificate } from '#shared/model/swarm/swarm.ts'
 import type { App } from '../../../src/main/app.ts'
-import { testApp } from '../../../src/testing/appFixture.ts'
-import type { TransportDeps } from '../../../src/main/core/dockerEndpoints/transportDeps.ts'
+import { testApp } from '#testing/appFixture.ts'
+import type { TransportDeps } from '#core/dockerEndpoints/transportDeps.ts'
 import {
   addressOfNode,
   hasLab,
@@ -17,8 +17,8 @@ import {
   labScript,
   sshTo,
   tryOn,
-} from '../../../src/testing/lab/labMachines.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+} from '#testing/lab/labMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 
 const stop = new AbortController()
 const context: HandlerContext = { signal: stop.signal, caller: { via: 'desktop', user: 'ana' } }

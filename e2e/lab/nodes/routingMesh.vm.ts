@@ -1,7 +1,7 @@
 // The routing mesh and encrypted overlays need a kernel with IPVS and IPsec.
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { formatOperation, type LabApp } from '#testing/lab/labApp.ts'
 import {
   cleanVm,
   dockerIn,
@@ -12,8 +12,8 @@ import {
   onNode,
   VM_TIMEOUT_MS,
   vmApp,
-} from '../../../src/testing/lab/vmLab.ts'
-import { loadInspection } from '../../../src/testing/setup/inspectionFixture.ts'
+} from '#testing/lab/vmLab.ts'
+import { loadInspection } from '#testing/setup/inspectionFixture.ts'
 import { kernelFinding } from '../../../src/main/features/setup/probe/findings/capacity.ts'
 import { machineScript } from '../../../src/main/features/setup/probe/machine/inspectMachine.ts'
 import { parseInspectionOutput } from '../../../src/main/features/setup/probe/machine/parseInspectionOutput.ts'

@@ -2,11 +2,11 @@
 import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { type ActionInput } from '../../../src/shared/actions/index.ts'
-import { hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { removeStack } from '../../../src/testing/lab/labStack.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import { type ActionInput } from '#shared/actions/index.ts'
+import { hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { removeStack } from '#testing/lab/labStack.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 const DATA = { tags: ['data'] }

@@ -3,16 +3,11 @@
 // - The node that holds the data is lost.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import {
-  freshFolder,
-  startLabInstance,
-  removeFolder,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { killDuringStep } from '../../../src/testing/lab/killDuringStep.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { killDuringStep } from '#testing/lab/killDuringStep.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 

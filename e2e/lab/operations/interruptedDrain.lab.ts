@@ -2,14 +2,9 @@
 // next start.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import {
-  freshFolder,
-  startLabInstance,
-  removeFolder,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { killDuringStep } from '../../../src/testing/lab/killDuringStep.ts'
+import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { killDuringStep } from '#testing/lab/killDuringStep.ts'
 
 describe.skipIf(!canStartLab)('an interrupted drain, on the lab', () => {
   const folder = freshFolder()

@@ -1,9 +1,9 @@
 // Role changes, zero-downtime drains and rebalancing on a real swarm, verified with the Docker CLI.
 import { X509Certificate } from 'node:crypto'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import { hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
 
 const image = (name: string): string => `registry.lab:5000/${name}`
 const docker = (...args: string[]): string => dockerOn(1, ...args)

@@ -1,15 +1,10 @@
 // Tests removing and draining several nodes. Also tests the quorum checks just after a manager has died.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
-import {
-  freshFolder,
-  startLabInstance,
-  removeFolder,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { killDuringStep } from '../../../src/testing/lab/killDuringStep.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
+import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { killDuringStep } from '#testing/lab/killDuringStep.ts'
 
 describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
   const folder = freshFolder()

@@ -1,10 +1,10 @@
 // Removes nodes from a real swarm while they are running, down or going down. Each test checks the result
 // on the removed node, then joins the node to the swarm again.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import type { Operation } from '../../../src/shared/state/operation.ts'
-import { addressOfNode, hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { addressOfNode, hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 const docker = (...args: string[]): string => dockerOn(1, ...args)

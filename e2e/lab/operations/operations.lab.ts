@@ -1,13 +1,13 @@
 // Runs every action on a real swarm through the app's handlers, and verifies it with the Docker CLI.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { commandLine, type ActionInput } from '../../../src/shared/actions/index.ts'
-import type { HandlerContext } from '../../../src/shared/contract/index.ts'
-import { type Operation } from '../../../src/shared/state/operation.ts'
-import { serviceDraft, type ServiceDraftInput } from '../../../src/shared/services/serviceSpec.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { formatOperation, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
+import { commandLine, type ActionInput } from '#shared/actions/index.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
+import { type Operation } from '#shared/state/operation.ts'
+import { serviceDraft, type ServiceDraftInput } from '#shared/services/serviceSpec.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { formatOperation, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
 
 const onNode = (node: number, ...args: string[]): string => labScript('exec', `node${node}`, ...args).trim()
 const docker = (...args: string[]): string => onNode(1, 'docker', ...args)

@@ -2,12 +2,12 @@
 // without a swarm.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { HandlerContext } from '../../../src/shared/contract/index.ts'
-import { action as actionSchema, type ActionInput } from '../../../src/shared/actions/index.ts'
-import { type ActionPreview, type Operation } from '../../../src/shared/state/operation.ts'
-import { connectionDraft } from '../../../src/shared/model/connection.ts'
-import { testApp, type TestApp } from '../../../src/testing/appFixture.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
+import { action as actionSchema, type ActionInput } from '#shared/actions/index.ts'
+import { type ActionPreview, type Operation } from '#shared/state/operation.ts'
+import { connectionDraft } from '#shared/model/connection.ts'
+import { testApp, type TestApp } from '#testing/appFixture.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 
 const context: HandlerContext = {
   signal: new AbortController().signal,

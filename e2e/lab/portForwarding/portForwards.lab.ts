@@ -1,12 +1,12 @@
 // Fetches a page from a container on each kind of network, through the SSH connection to its node.
 import { rmSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { HandlerContext } from '../../../src/shared/contract/index.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
 import type { App } from '../../../src/main/app.ts'
-import { testApp } from '../../../src/testing/appFixture.ts'
-import { hasLab, labDeps, sshTo, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import type { TransportDeps } from '../../../src/main/core/dockerEndpoints/transportDeps.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { hasLab, labDeps, sshTo, tryOn } from '#testing/lab/labMachines.ts'
+import type { TransportDeps } from '#core/dockerEndpoints/transportDeps.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 
 const context: HandlerContext = {
   signal: new AbortController().signal,

@@ -3,9 +3,9 @@ import { execSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
-import { connectTestApp } from '../../../src/testing/lab/labApp.ts'
-import { clientOf } from '../../../src/testing/storage/volumeMigrationFixture.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
+import { connectTestApp } from '#testing/lab/labApp.ts'
+import { clientOf } from '#testing/storage/volumeMigrationFixture.ts'
 
 const FILES = {
   Dockerfile: `FROM registry.lab:5000/web:1.0

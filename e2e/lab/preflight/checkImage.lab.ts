@@ -4,15 +4,10 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { failRegistry } from '../failingRegistry.ts'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import {
-  freshFolder,
-  removeFolder,
-  startLabInstance,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { sendRequest, startTestHost } from '../../../src/testing/server/webHostFixture.ts'
-import { testStack } from '../../../src/testing/stacks/testStack.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { freshFolder, removeFolder, startLabInstance, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
 
 const WEB = 'registry.lab:5000/web'
 const PASSWORD_HASHES = {

@@ -1,9 +1,9 @@
 // Tests with real PostgreSQL that no action starts a second server on a database's files.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, formatOperation, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, formatOperation, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
 
 const image = 'registry.lab:5000/postgres:15'
 const stack = 'labtwice'

@@ -1,9 +1,9 @@
 // Tests the refusal of SSH ports against real SSH servers.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { connectTestApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
 
 let lab: FreshLab
 const shell = (node: string, script: string) => lab.exec(node, 'sh', '-ec', script)

@@ -6,21 +6,15 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { expectQuiet } from '../../../src/testing/alerts/expectQuiet.ts'
-import { formatSignal, type Signal } from '../../../src/testing/alerts/recordSignals.ts'
-import { hasTraefik } from '../../../src/testing/apps/traefikBinary.ts'
-import { addDefaultRule } from '../../../src/testing/backups/defaultRule.ts'
-import { ExistingSwarm, NODES } from '../../../src/testing/existingSwarm/existingSwarm.ts'
-import { connectOperator, type Operator } from '../../../src/testing/existingSwarm/operator.ts'
-import {
-  FAULTS_FOLDER,
-  SLOW_IMAGE,
-  STACK_NAMES,
-  WEB_1,
-  WEB_2,
-} from '../../../src/testing/existingSwarm/stacks.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { clientOf } from '../../../src/testing/storage/volumeMigrationFixture.ts'
+import { expectQuiet } from '#testing/alerts/expectQuiet.ts'
+import { formatSignal, type Signal } from '#testing/alerts/recordSignals.ts'
+import { hasTraefik } from '#testing/apps/traefikBinary.ts'
+import { addDefaultRule } from '#testing/backups/defaultRule.ts'
+import { ExistingSwarm, NODES } from '#testing/existingSwarm/existingSwarm.ts'
+import { connectOperator, type Operator } from '#testing/existingSwarm/operator.ts'
+import { FAULTS_FOLDER, SLOW_IMAGE, STACK_NAMES, WEB_1, WEB_2 } from '#testing/existingSwarm/stacks.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { clientOf } from '#testing/storage/volumeMigrationFixture.ts'
 
 const TIMEOUT_MS = 900_000
 /** The manual promises an alert within this time. */

@@ -1,9 +1,9 @@
 // REST workflows that need real containers or SSH. The Docker CLI verifies each change.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { addressOfNode, hasLab, labScript, sshTo, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { restClient, type RestClient } from '../../../src/testing/server/restClient.ts'
-import { sendRequest, startTestHost } from '../../../src/testing/server/webHostFixture.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { addressOfNode, hasLab, labScript, sshTo, tryOn } from '#testing/lab/labMachines.ts'
+import { restClient, type RestClient } from '#testing/server/restClient.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 import type { WebHost } from '../../../src/main/server/webServer.ts'
 
 const image = (name: string): string => `registry.lab:5000/${name}`

@@ -3,17 +3,12 @@ import { globSync, mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import type { Operation } from '../../../src/shared/state/operation.ts'
-import {
-  freshFolder,
-  removeFolder,
-  startLabInstance,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { killDuringStep } from '../../../src/testing/lab/killDuringStep.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
-import { READER_IMAGE } from '../../../src/main/core/containers/readSecretValues.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { freshFolder, removeFolder, startLabInstance, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { killDuringStep } from '#testing/lab/killDuringStep.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
+import { READER_IMAGE } from '#core/containers/readSecretValues.ts'
 
 const FILE = '/run/secrets/pw'
 const CLIENTS = ['a', 'b', 'c']

@@ -2,18 +2,18 @@
 // interrupted rotation must report which version each service uses, and must work when run again.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { Operation } from '../../../src/shared/state/operation.ts'
-import { createAuthority } from '../../../src/testing/apps/testCertificates.ts'
-import { READER_IMAGE } from '../../../src/main/core/containers/readSecretValues.ts'
-import { killDuringStep } from '../../../src/testing/lab/killDuringStep.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { createAuthority } from '#testing/apps/testCertificates.ts'
+import { READER_IMAGE } from '#core/containers/readSecretValues.ts'
+import { killDuringStep } from '#testing/lab/killDuringStep.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
 import {
   atStep,
   freshFolder,
   startLabInstance,
   removeFolder,
   type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
+} from '#testing/lab/isolatedLabApp.ts'
 
 const text = (value: string) => ({ from: 'text', text: value }) as const
 const version = (name: string) => ({ from: 'version', name }) as const

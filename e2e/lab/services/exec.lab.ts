@@ -4,18 +4,11 @@ import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { commandResults, type Operation } from '../../../src/shared/state/operation.ts'
-import {
-  addressOfNode,
-  hasLab,
-  hostKeyOfNode,
-  labScript,
-  sshTo,
-  tryOn,
-} from '../../../src/testing/lab/labMachines.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { commandResults, type Operation } from '#shared/state/operation.ts'
+import { addressOfNode, hasLab, hostKeyOfNode, labScript, sshTo, tryOn } from '#testing/lab/labMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
 
 type Exec = Extract<ActionInput, { kind: 'service.exec' }>
 

@@ -1,11 +1,11 @@
 // Tests jobs on a real swarm through the REST API. An operation that starts a job succeeds only if the job does.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { WebHost } from '../../../src/main/server/webServer.ts'
-import { sendRequest, startTestHost } from '../../../src/testing/server/webHostFixture.ts'
-import { hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { removeStack } from '../../../src/testing/lab/labStack.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
+import { hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { removeStack } from '#testing/lab/labStack.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 const newImage = 'registry.lab:5000/web:2.0'

@@ -3,16 +3,11 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { Action } from '../../../src/shared/actions/index.ts'
-import type { HealthReason } from '../../../src/shared/state/cluster.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import {
-  freshFolder,
-  removeFolder,
-  startLabInstance,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { clientOf } from '../../../src/testing/storage/volumeMigrationFixture.ts'
+import type { Action } from '#shared/actions/index.ts'
+import type { HealthReason } from '#shared/state/cluster.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { freshFolder, removeFolder, startLabInstance, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { clientOf } from '#testing/storage/volumeMigrationFixture.ts'
 
 const REGISTRY = 'registry.lab:5000'
 const WEB = `${REGISTRY}/web:1.0`

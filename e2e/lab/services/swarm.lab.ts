@@ -1,19 +1,19 @@
 // Tests queries, live cluster state and logs on a real swarm over SSH. Compares the results with the Docker
 // CLI.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { LogItem } from '../../../src/shared/model/containers/logLine.ts'
-import type { Engine } from '../../../src/main/core/docker/engine.ts'
-import { ClusterFeed } from '../../../src/main/core/state/clusterFeed.ts'
-import { readPastEvents } from '../../../src/main/core/state/read/events.ts'
-import { readClusterInfo } from '../../../src/main/core/state/read/clusterInfo.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerCli, labConnection, registry } from '../../../src/testing/lab/labConnection.ts'
-import { readLogs } from '../../../src/main/core/logs/readLogs.ts'
-import { listNetworks } from '../../../src/main/core/state/read/networks.ts'
-import { listNodes } from '../../../src/main/core/state/read/nodes.ts'
-import { getService } from '../../../src/main/core/state/read/services.ts'
-import { listServiceTasks } from '../../../src/main/core/state/read/tasks.ts'
-import { hasLab } from '../../../src/testing/lab/labMachines.ts'
+import type { LogItem } from '#shared/model/containers/logLine.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { ClusterFeed } from '#core/state/clusterFeed.ts'
+import { readPastEvents } from '#core/state/read/events.ts'
+import { readClusterInfo } from '#core/state/read/clusterInfo.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerCli, labConnection, registry } from '#testing/lab/labConnection.ts'
+import { readLogs } from '#core/logs/readLogs.ts'
+import { listNetworks } from '#core/state/read/networks.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
+import { getService } from '#core/state/read/services.ts'
+import { listServiceTasks } from '#core/state/read/tasks.ts'
+import { hasLab } from '#testing/lab/labMachines.ts'
 
 const { signal } = new AbortController()
 const create = (name: string, ...args: string[]): Promise<string> =>

@@ -2,8 +2,8 @@
 // The probes must identify the firewall rule, and the suggested fix must open the port.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { ReachProbe, Remedy } from '../../../src/shared/model/setup/setup.ts'
-import { LabProbes } from '../../../src/testing/lab/labProbes.ts'
+import type { ReachProbe, Remedy } from '#shared/model/setup/setup.ts'
+import { LabProbes } from '#testing/lab/labProbes.ts'
 import { revokeServers } from '../../../src/main/features/firewall/revokeServers.ts'
 
 const nodes = ['node1', 'node2', 'node3', 'node4', 'node5']

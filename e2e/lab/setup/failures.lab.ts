@@ -2,9 +2,9 @@
 // an exit of Swarmdeck.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { Operation } from '../../../src/shared/state/operation.ts'
-import { swarmOptions } from '../../../src/shared/model/setup/setup.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { swarmOptions } from '#shared/model/setup/setup.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   failedSteps,
   freshFolder,
@@ -13,7 +13,7 @@ import {
   powerOn,
   removeFolder,
   type SetupInstance,
-} from '../../../src/testing/lab/swarmSetupApp.ts'
+} from '#testing/lab/swarmSetupApp.ts'
 import {
   caller,
   waitForRun,
@@ -21,7 +21,7 @@ import {
   findStep,
   undoSetup,
   type RunResult,
-} from '../../../src/testing/setup/appFixture.ts'
+} from '#testing/setup/appFixture.ts'
 
 const nodes = ['node1', 'node2', 'node3', 'node4']
 const autolock = { options: swarmOptions.parse({ autolock: true }) }

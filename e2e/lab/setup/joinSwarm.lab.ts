@@ -9,8 +9,8 @@ import {
   startSetupInstance,
   removeFolder,
   type SetupInstance,
-} from '../../../src/testing/lab/swarmSetupApp.ts'
-import { runSetup, findStep, undoSetup } from '../../../src/testing/setup/appFixture.ts'
+} from '#testing/lab/swarmSetupApp.ts'
+import { runSetup, findStep, undoSetup } from '#testing/setup/appFixture.ts'
 
 describe.skipIf(!canStartLab)('adding servers to a swarm, on the lab', () => {
   const folder = freshFolder()

@@ -3,7 +3,7 @@
 import { connect } from 'node:net'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   failedSteps,
   freshFolder,
@@ -12,8 +12,8 @@ import {
   removeFolder,
   startSetupInstance,
   type SetupInstance,
-} from '../../../src/testing/lab/swarmSetupApp.ts'
-import { runSetup, undoSetup } from '../../../src/testing/setup/appFixture.ts'
+} from '#testing/lab/swarmSetupApp.ts'
+import { runSetup, undoSetup } from '#testing/setup/appFixture.ts'
 
 const BOOT_TIMEOUT_MS = 240_000
 const oracleRules = `# Written by the cloud image

@@ -2,17 +2,17 @@
 import { globSync } from 'node:fs'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
-import { connectTestApp } from '../../../src/testing/lab/labApp.ts'
+import { connectTestApp } from '#testing/lab/labApp.ts'
 import {
   failedSteps,
   freshFolder,
   labDraft,
   removeFolder,
   startSetupInstance,
-} from '../../../src/testing/lab/swarmSetupApp.ts'
-import { deployFromWindow } from '../../../src/testing/settled/templateFixture.ts'
-import { runSetup } from '../../../src/testing/setup/appFixture.ts'
-import { runToSuccess } from '../../../src/testing/storage/volumeMigrationFixture.ts'
+} from '#testing/lab/swarmSetupApp.ts'
+import { deployFromWindow } from '#testing/settled/templateFixture.ts'
+import { runSetup } from '#testing/setup/appFixture.ts'
+import { runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 const STACK = `services:
   web:

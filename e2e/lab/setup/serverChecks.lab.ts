@@ -1,13 +1,13 @@
 // Uses servers with systemd and a sudo user to reproduce the problems that the server checks detect, and runs the suggested fixes.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { shellQuote } from '../../../src/shared/text/shellQuote.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { readSystemDetails } from '../../../src/main/core/nodeConnections/readSystemDetails.ts'
-import { inspectRaftNode } from '../../../src/main/core/dockerRestart/inspectNode.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { readSystemDetails } from '#core/nodeConnections/readSystemDetails.ts'
+import { inspectRaftNode } from '#core/dockerRestart/inspectNode.ts'
 import { openShellReader } from '../../../src/main/features/metrics/shellMetricsReader.ts'
 import { compareMachines } from '../../../src/main/features/setup/probe/compareServers.ts'
-import { LabProbes } from '../../../src/testing/lab/labProbes.ts'
+import { LabProbes } from '#testing/lab/labProbes.ts'
 
 const TIMEOUT_MS = 60_000
 const neverAborted = new AbortController().signal

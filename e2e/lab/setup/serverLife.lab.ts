@@ -2,22 +2,17 @@
 // Each step does only what Swarmdeck offers.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { contract } from '../../../src/shared/contract/index.ts'
-import type { SetupChoices } from '../../../src/shared/model/setup/setup.ts'
-import { localClient } from '../../../src/shared/rpc/localClient.ts'
-import type { Operation } from '../../../src/shared/state/operation.ts'
-import { firstOf } from '../../../src/shared/util/streams.ts'
-import { keychain } from '../../../src/testing/appFixture.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import {
-  freshFolder,
-  removeFolder,
-  startLabInstance,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
-import { labServers } from '../../../src/testing/lab/swarmSetupApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { contract } from '#shared/contract/index.ts'
+import type { SetupChoices } from '#shared/model/setup/setup.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { firstOf } from '#shared/util/streams.ts'
+import { keychain } from '#testing/appFixture.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { freshFolder, removeFolder, startLabInstance, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
+import { labServers } from '#testing/lab/swarmSetupApp.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
 const MANAGERS = ['node1', 'node2', 'node3']

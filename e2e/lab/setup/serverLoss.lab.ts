@@ -4,8 +4,8 @@ import { execFile, execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { Operation } from '../../../src/shared/state/operation.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   failedSteps,
   freshFolder,
@@ -14,8 +14,8 @@ import {
   powerOn,
   removeFolder,
   type SetupInstance,
-} from '../../../src/testing/lab/swarmSetupApp.ts'
-import { runSetup, undoSetup } from '../../../src/testing/setup/appFixture.ts'
+} from '#testing/lab/swarmSetupApp.ts'
+import { runSetup, undoSetup } from '#testing/setup/appFixture.ts'
 
 const thorough = process.env['SWARMDECK_LAB_THOROUGH'] !== undefined
 const nodes = ['node1', 'node2', 'node3', 'node4']

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { connectTestApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
 import {
   failedSteps,
   freshFolder,
@@ -12,8 +12,8 @@ import {
   removeFolder,
   startSetupInstance,
   type SetupInstance,
-} from '../../../src/testing/lab/swarmSetupApp.ts'
-import { runSetup, undoSetup } from '../../../src/testing/setup/appFixture.ts'
+} from '#testing/lab/swarmSetupApp.ts'
+import { runSetup, undoSetup } from '#testing/setup/appFixture.ts'
 
 describe.skipIf(!canStartLab)('a swarm behind ufw', { timeout: 400_000 }, () => {
   const folder = freshFolder()

@@ -2,8 +2,8 @@
 import { mkdtempSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { formatOperation, type LabApp } from '#testing/lab/labApp.ts'
 import {
   cleanVm,
   dockerIn,
@@ -15,8 +15,8 @@ import {
   tryInVm,
   vmApp,
   VM_TIMEOUT_MS,
-} from '../../../src/testing/lab/vmLab.ts'
-import { clientOf, runToSuccess } from '../../../src/testing/storage/volumeMigrationFixture.ts'
+} from '#testing/lab/vmLab.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 const OLD_SERVER = '10.77.0.3'
 const changeOldAddress = (verb: 'add' | 'del') =>

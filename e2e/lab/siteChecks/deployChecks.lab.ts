@@ -1,12 +1,12 @@
 // Deploys that break a site, behind a real Traefik with its default timing. Each case has its own stack, and all
 // cases run at the same time.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { proxyImage } from '../../../src/shared/network/proxyService.ts'
-import type { Operation } from '../../../src/shared/state/operation.ts'
-import { hasTraefik } from '../../../src/testing/apps/traefikBinary.ts'
-import { makeTraefikImage } from '../../../src/testing/apps/traefikImage.ts'
-import { dockerOn, formatOperation, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { addressOfNode, hasLab, labInput } from '../../../src/testing/lab/labMachines.ts'
+import { proxyImage } from '#shared/network/proxyService.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { hasTraefik } from '#testing/apps/traefikBinary.ts'
+import { makeTraefikImage } from '#testing/apps/traefikImage.ts'
+import { dockerOn, formatOperation, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { addressOfNode, hasLab, labInput } from '#testing/lab/labMachines.ts'
 
 const TIMEOUT_MS = 600_000
 const placement = { constraints: ['node.hostname==node1'] }

@@ -1,10 +1,10 @@
 // A real Traefik that `docker stack deploy` started loses a site's certificate.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { proxyImage } from '../../../src/shared/network/proxyService.ts'
-import { hasTraefik } from '../../../src/testing/apps/traefikBinary.ts'
-import { makeTraefikImage } from '../../../src/testing/apps/traefikImage.ts'
-import { dockerOn, formatOperation, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { addressOfNode, hasLab, labInput, labScript } from '../../../src/testing/lab/labMachines.ts'
+import { proxyImage } from '#shared/network/proxyService.ts'
+import { hasTraefik } from '#testing/apps/traefikBinary.ts'
+import { makeTraefikImage } from '#testing/apps/traefikImage.ts'
+import { dockerOn, formatOperation, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { addressOfNode, hasLab, labInput, labScript } from '#testing/lab/labMachines.ts'
 
 const TIMEOUT_MS = 600_000
 const sh = (node: number, script: string) => labInput(script, 'exec', `node${node}`, 'sh', '-e')

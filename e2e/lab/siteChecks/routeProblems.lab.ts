@@ -1,13 +1,13 @@
 // Compares the route problems that Swarmdeck predicts with the routes that a real Traefik builds.
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { proxyImage } from '../../../src/shared/network/proxyService.ts'
-import { findRouteProblems } from '../../../src/shared/network/routeProblems.ts'
-import { getPath, listOf, recordOf, textOf } from '../../../src/shared/util/json.ts'
-import { hasTraefik } from '../../../src/testing/apps/traefikBinary.ts'
-import { makeTraefikImage } from '../../../src/testing/apps/traefikImage.ts'
-import { dockerOn } from '../../../src/testing/lab/labApp.ts'
-import { addressOfNode, hasLab, labInput } from '../../../src/testing/lab/labMachines.ts'
-import { normalizeService } from '../../../src/main/core/state/records/serviceRecord.ts'
+import { proxyImage } from '#shared/network/proxyService.ts'
+import { findRouteProblems } from '#shared/network/routeProblems.ts'
+import { getPath, listOf, recordOf, textOf } from '#shared/util/json.ts'
+import { hasTraefik } from '#testing/apps/traefikBinary.ts'
+import { makeTraefikImage } from '#testing/apps/traefikImage.ts'
+import { dockerOn } from '#testing/lab/labApp.ts'
+import { addressOfNode, hasLab, labInput } from '#testing/lab/labMachines.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
 
 const [ROUTER, SERVICE] = ['http.routers.NAME', 'http.services.NAME.loadbalancer']
 const PORT = `${SERVICE}.server.port`

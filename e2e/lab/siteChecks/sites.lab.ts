@@ -1,23 +1,11 @@
 // Site checks against a real Traefik, with a shortened interval.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { proxyImage } from '../../../src/shared/network/proxyService.ts'
-import { hasTraefik } from '../../../src/testing/apps/traefikBinary.ts'
-import { makeTraefikImage } from '../../../src/testing/apps/traefikImage.ts'
-import {
-  connectTestApp,
-  dockerOn,
-  formatOperation,
-  labApp,
-  type LabApp,
-} from '../../../src/testing/lab/labApp.ts'
-import {
-  addressOfNode,
-  hasLab,
-  hostKeyOfNode,
-  labInput,
-  sshTo,
-} from '../../../src/testing/lab/labMachines.ts'
-import { labRepository } from '../../../src/testing/lab/labRepository.ts'
+import { proxyImage } from '#shared/network/proxyService.ts'
+import { hasTraefik } from '#testing/apps/traefikBinary.ts'
+import { makeTraefikImage } from '#testing/apps/traefikImage.ts'
+import { connectTestApp, dockerOn, formatOperation, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { addressOfNode, hasLab, hostKeyOfNode, labInput, sshTo } from '#testing/lab/labMachines.ts'
+import { labRepository } from '#testing/lab/labRepository.ts'
 
 const waitFor = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 180_000, interval: 500 })
 const onNode1 = (script: string) => labInput(script, 'exec', 'node1', 'sh', '-e')

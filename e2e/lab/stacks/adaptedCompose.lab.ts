@@ -1,9 +1,9 @@
 // Deploys a Compose file that was written for a single host, after adapting it for Swarm. Verifies that the
 // services still get their mounted files and run on the node that holds their data.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { hasLab, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { removeStack } from '../../../src/testing/lab/labStack.ts'
+import { hasLab, tryOn } from '#testing/lab/labMachines.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { removeStack } from '#testing/lab/labStack.ts'
 
 const stack = 'labad'
 const siteStack = 'labsite'

@@ -1,11 +1,11 @@
 // Tests automatic deploys of new commits on a real swarm. The automation rule polls the branch once a minute.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { AutomationRun } from '../../../src/shared/state/automation.ts'
-import { hasLab } from '../../../src/testing/lab/labMachines.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { removeStack } from '../../../src/testing/lab/labStack.ts'
-import { TestRepository } from '../../../src/testing/stacks/repositoryFixture.ts'
+import type { AutomationRun } from '#shared/state/automation.ts'
+import { hasLab } from '#testing/lab/labMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { removeStack } from '#testing/lab/labStack.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 
 const STACK = 'branch'
 const IMAGE = 'registry.lab:5000/web:1.0'

@@ -3,11 +3,11 @@ import { readdirSync, readFileSync, rmSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { connectTestApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { sendRequest, startTestHost } from '../../../src/testing/server/webHostFixture.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
-import { TestRepository } from '../../../src/testing/stacks/repositoryFixture.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { connectTestApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 
 /** The lab's kernel may lack IPVS, so the page is published in host mode. */
 const compose = (deploy = '') => `services:

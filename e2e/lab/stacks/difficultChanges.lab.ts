@@ -1,10 +1,10 @@
 // Tests changes that Docker accepts but cannot finish on its own, on a real swarm.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { Operation } from '../../../src/shared/state/operation.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, formatOperation, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
-import { testStack } from '../../../src/testing/stacks/testStack.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, formatOperation, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
 
 const WEB = 'registry.lab:5000/web'
 const shell = (node: number, script: string): string => labScript('exec', `node${node}`, 'sh', '-c', script)

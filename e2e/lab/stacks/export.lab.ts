@@ -1,13 +1,13 @@
 // Exports stacks that the Docker CLI deployed to a real swarm, and checks that redeploying changes nothing.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { readdirSync, readFileSync } from 'node:fs'
-import type { StackSource } from '../../../src/shared/model/swarm/stack.ts'
-import type { Engine } from '../../../src/main/core/docker/engine.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerCli, labConnection, labShell, registry } from '../../../src/testing/lab/labConnection.ts'
-import { corpusPath } from '../../../src/testing/compose/corpus/goldens.ts'
-import { exportLive } from '../../../src/main/core/compose/export/readLiveStack.ts'
-import { hasLab } from '../../../src/testing/lab/labMachines.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerCli, labConnection, labShell, registry } from '#testing/lab/labConnection.ts'
+import { corpusPath } from '#testing/compose/corpus/goldens.ts'
+import { exportLive } from '#core/compose/export/readLiveStack.ts'
+import { hasLab } from '#testing/lab/labMachines.ts'
 
 const { signal } = new AbortController()
 const prefix = 'lab-export'

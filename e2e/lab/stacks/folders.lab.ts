@@ -5,18 +5,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { openDestination } from '../../../src/testing/backups/labDestination.ts'
+import { openDestination } from '#testing/backups/labDestination.ts'
 import {
   migrationFiles,
   notesFiles,
   requestFromNodes,
   staticFiles,
   writeNotesFiles,
-} from '../../../src/testing/compose/notesProject.ts'
-import { libraryFiles, siteFiles } from '../../../src/testing/compose/siteProject.ts'
-import { connectTestApp, formatOperation } from '../../../src/testing/lab/labApp.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
-import { TestRepository } from '../../../src/testing/stacks/repositoryFixture.ts'
+} from '#testing/compose/notesProject.ts'
+import { libraryFiles, siteFiles } from '#testing/compose/siteProject.ts'
+import { connectTestApp, formatOperation } from '#testing/lab/labApp.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 
 const [RELEASE_04, RELEASE_05] = ['74f928b80', '41d05b9d3']
 const root = join(import.meta.dirname, '../../..')

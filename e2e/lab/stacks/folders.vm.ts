@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { siteFiles } from '../../../src/testing/compose/siteProject.ts'
+import { siteFiles } from '#testing/compose/siteProject.ts'
 import {
   cleanVm,
   hasVm,
@@ -12,9 +12,9 @@ import {
   nodeAddress,
   VM_TIMEOUT_MS,
   writeVmSshConfig,
-} from '../../../src/testing/lab/vmLab.ts'
-import { createProjectFolder } from '../../../src/testing/stacks/projectFolder.ts'
-import { TestRepository } from '../../../src/testing/stacks/repositoryFixture.ts'
+} from '#testing/lab/vmLab.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 
 describe.skipIf(!hasVm)('a mounted folder on a share', { timeout: 900_000 }, () => {
   beforeAll(() => cleanVm(), VM_TIMEOUT_MS)

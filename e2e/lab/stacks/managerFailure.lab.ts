@@ -2,9 +2,9 @@
 // changes were applied.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import type { Operation } from '../../../src/shared/state/operation.ts'
-import { connectTestApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { connectTestApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 
 const SERVICE_COUNT = 16
 

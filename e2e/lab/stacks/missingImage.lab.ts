@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
-import { connectTestApp } from '../../../src/testing/lab/labApp.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
+import { connectTestApp } from '#testing/lab/labApp.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
 
 const files = {
   'compose.yaml': `services:

@@ -1,9 +1,9 @@
 // Deploys that overlap with a migration or with each other, and the cleanup after them, on a real swarm.
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { stackSource } from '../../../src/shared/model/swarm/stack.ts'
-import { connectTestApp, formatOperation } from '../../../src/testing/lab/labApp.ts'
-import { createProjectFolder, labTerminal, type Files } from '../../../src/testing/stacks/projectFolder.ts'
+import { stackSource } from '#shared/model/swarm/stack.ts'
+import { connectTestApp, formatOperation } from '#testing/lab/labApp.ts'
+import { createProjectFolder, labTerminal, type Files } from '#testing/stacks/projectFolder.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
 /** The lab's kernel may lack IPVS. */

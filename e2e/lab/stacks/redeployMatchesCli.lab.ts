@@ -2,10 +2,10 @@
 // specs and restart the same tasks.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { deployByCli, removeStack } from '../../../src/testing/lab/labStack.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { deployByCli, removeStack } from '#testing/lab/labStack.ts'
 
 const stack = 'twice'
 const before = `version: "3.8"

@@ -1,10 +1,10 @@
 // Failed deploys whose cause ends outside Swarmdeck.
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab } from '../../../src/testing/lab/labMachines.ts'
-import { removeStack } from '../../../src/testing/lab/labStack.ts'
-import { testStack } from '../../../src/testing/stacks/testStack.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp } from '#testing/lab/labApp.ts'
+import { hasLab } from '#testing/lab/labMachines.ts'
+import { removeStack } from '#testing/lab/labStack.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
 const text = `services:

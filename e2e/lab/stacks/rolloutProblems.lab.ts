@@ -1,9 +1,9 @@
 // Problems of a rollout that only real Docker shows.
 import { expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab } from '../freshLab.ts'
-import { connectTestApp } from '../../../src/testing/lab/labApp.ts'
-import { createProjectFolder, labTerminal } from '../../../src/testing/stacks/projectFolder.ts'
-import { runToSuccess } from '../../../src/testing/storage/volumeMigrationFixture.ts'
+import { connectTestApp } from '#testing/lab/labApp.ts'
+import { createProjectFolder, labTerminal } from '#testing/stacks/projectFolder.ts'
+import { runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
 const options = { skip: !canStartLab, timeout: 900_000 }

@@ -1,10 +1,10 @@
 import { copyFileSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { dockerOn, labApp } from '../../../src/testing/lab/labApp.ts'
-import { addressOfNode, hasLab, hostKeyOfNode, lab } from '../../../src/testing/lab/labMachines.ts'
-import { testPipeline } from '../../../src/testing/stacks/testPipeline.ts'
-import { testStack } from '../../../src/testing/stacks/testStack.ts'
+import { dockerOn, labApp } from '#testing/lab/labApp.ts'
+import { addressOfNode, hasLab, hostKeyOfNode, lab } from '#testing/lab/labMachines.ts'
+import { testPipeline } from '#testing/stacks/testPipeline.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
 
 const compose = `services:
   web: {image: "registry.lab:5000/web:1.0", stop_grace_period: 1s, secrets: [api, key], environment: [RUN]}

@@ -1,12 +1,12 @@
 // Plans, deploys and removes stacks on a real swarm, and verifies them with the Docker CLI.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import type { StackPlan, StackSourceInput } from '../../../src/shared/model/swarm/stack.ts'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { deployByCli, removeStack } from '../../../src/testing/lab/labStack.ts'
-import { testStack } from '../../../src/testing/stacks/testStack.ts'
+import type { StackPlan, StackSourceInput } from '#shared/model/swarm/stack.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { deployByCli, removeStack } from '#testing/lab/labStack.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
 
 const docker = (...args: string[]): string => dockerOn(1, ...args)
 const stack = 'labst'

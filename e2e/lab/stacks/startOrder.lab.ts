@@ -1,12 +1,12 @@
 // A database, a migration and an app on a real swarm. See startOrder.integration.test.ts for the other cases.
 import { setTimeout } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, formatOperation, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
-import { expectSettled } from '../../../src/testing/settled/expectSettled.ts'
-import { asMigration, orderedStack, waitingFor } from '../../../src/testing/stacks/orderedStack.ts'
-import { runToSuccess } from '../../../src/testing/storage/volumeMigrationFixture.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, formatOperation, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
+import { expectSettled } from '#testing/settled/expectSettled.ts'
+import { asMigration, orderedStack, waitingFor } from '#testing/stacks/orderedStack.ts'
+import { runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 const name = 'notes'
 const base = { image: 'registry.lab:5000/web:1.0', stop_grace_period: '100ms' }

@@ -5,9 +5,9 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'nod
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { addressOfNode, hasLab, hostKeyOfNode, lab, labInput } from '../../../src/testing/lab/labMachines.ts'
-import { testStack } from '../../../src/testing/stacks/testStack.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { addressOfNode, hasLab, hostKeyOfNode, lab, labInput } from '#testing/lab/labMachines.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
 
 const COMMIT = '0123456789abcdef0123456789abcdef01234567'
 const compose = (mode: string) => `# The team's shop

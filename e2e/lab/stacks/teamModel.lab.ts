@@ -2,11 +2,11 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it, onTestFinished } from 'vitest'
-import { dockerOn, labApp } from '../../../src/testing/lab/labApp.ts'
-import { labConnection, registry } from '../../../src/testing/lab/labConnection.ts'
-import { addressOfNode, hasLab, hostKeyOfNode, lab } from '../../../src/testing/lab/labMachines.ts'
-import { runSequence } from '../../../src/testing/stacks/teamModel/runSequence.ts'
-import { IMAGE, TAGS } from '../../../src/testing/stacks/teamModel/steps.ts'
+import { dockerOn, labApp } from '#testing/lab/labApp.ts'
+import { labConnection, registry } from '#testing/lab/labConnection.ts'
+import { addressOfNode, hasLab, hostKeyOfNode, lab } from '#testing/lab/labMachines.ts'
+import { runSequence } from '#testing/stacks/teamModel/runSequence.ts'
+import { IMAGE, TAGS } from '#testing/stacks/teamModel/steps.ts'
 
 const SEED = 1
 

@@ -1,12 +1,12 @@
 // Checks that a real swarm accepts every built-in template. The test swarm cannot pull the real images, so
 // they are replaced with a test image from its local registry.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { hasLab } from '../../../src/testing/lab/labMachines.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { removeStack } from '../../../src/testing/lab/labStack.ts'
-import { tryTemplate } from '../../../src/testing/stacks/tryTemplate.ts'
-import { loadStack } from '../../../src/main/core/compose/loadStack.ts'
+import { hasLab } from '#testing/lab/labMachines.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { removeStack } from '#testing/lab/labStack.ts'
+import { tryTemplate } from '#testing/stacks/tryTemplate.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
 import { builtInTemplates } from '../../../src/main/features/stacks/templates/builtIn/index.ts'
 
 const stack = 'tmpl'

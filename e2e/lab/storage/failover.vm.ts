@@ -1,26 +1,17 @@
 // Migrates services to NFS with the dialog's defaults. Like many images, they run chown when they start.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { action as actionSchema } from '../../../src/shared/actions/index.ts'
-import { keychain } from '../../../src/testing/appFixture.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import {
-  cleanVm,
-  dockerIn,
-  hasVm,
-  image,
-  inVm,
-  nfsServer,
-  VM_TIMEOUT_MS,
-  vmApp,
-} from '../../../src/testing/lab/vmLab.ts'
-import { expectSettled } from '../../../src/testing/settled/expectSettled.ts'
+import { action as actionSchema } from '#shared/actions/index.ts'
+import { keychain } from '#testing/appFixture.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { cleanVm, dockerIn, hasVm, image, inVm, nfsServer, VM_TIMEOUT_MS, vmApp } from '#testing/lab/vmLab.ts'
+import { expectSettled } from '#testing/settled/expectSettled.ts'
 import {
   clientOf,
   draftDefaultMigration,
   runToSuccess,
   toSource,
-} from '../../../src/testing/storage/volumeMigrationFixture.ts'
+} from '#testing/storage/volumeMigrationFixture.ts'
 
 const SETTLE_TIMEOUT_MS = 180_000
 const nfs = (path: string) => ({ kind: 'nfs', server: nfsServer, path, version: '4.2' }) as const

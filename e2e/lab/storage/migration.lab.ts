@@ -1,16 +1,16 @@
 // Migrates a stack's volume on a real swarm. The service has no placement constraint, so Swarmdeck must add
 // a temporary one to keep the service on the node with its data.
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { removeStack } from '../../../src/testing/lab/labStack.ts'
+import { hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { removeStack } from '#testing/lab/labStack.ts'
 import {
   deployWithVolume,
   planSavedFile,
   runToSuccess,
   serviceVerbs,
-} from '../../../src/testing/storage/volumeMigrationFixture.ts'
+} from '#testing/storage/volumeMigrationFixture.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 const NODES = [1, 2, 3]

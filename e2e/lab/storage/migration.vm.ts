@@ -1,25 +1,16 @@
 // Tests migrating a volume to NFS on a real kernel. It covers a missing target folder, a shared folder and
 // a later redeploy.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { share } from '../../../src/shared/model/data/networkShare.ts'
-import { shareOptions } from '../../../src/shared/storage/shareOptions.ts'
-import { formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import { share } from '#shared/model/data/networkShare.ts'
+import { shareOptions } from '#shared/storage/shareOptions.ts'
+import { formatOperation, type LabApp } from '#testing/lab/labApp.ts'
 import {
   deployWithVolume,
   planSavedFile,
   runToSuccess,
   serviceVerbs,
-} from '../../../src/testing/storage/volumeMigrationFixture.ts'
-import {
-  dockerIn,
-  hasVm,
-  image,
-  inVm,
-  nfsServer,
-  VM_TIMEOUT_MS,
-  cleanVm,
-  vmApp,
-} from '../../../src/testing/lab/vmLab.ts'
+} from '#testing/storage/volumeMigrationFixture.ts'
+import { dockerIn, hasVm, image, inVm, nfsServer, VM_TIMEOUT_MS, cleanVm, vmApp } from '#testing/lab/vmLab.ts'
 
 const PRIVATE_FILES = 'umask 077; mkdir own; echo precious >own/file; chown -R 33:33 own'
 const DESCRIBE = 'stat -c "%u:%g %a" . own/file; cat own/file'

@@ -1,17 +1,17 @@
 // Moves services between two real nodes, with failures and crashes.
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { killDuringStep } from '../../../src/testing/lab/killDuringStep.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { killDuringStep } from '#testing/lab/killDuringStep.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
 import {
   atStep,
   freshFolder,
   removeFolder,
   startLabInstance,
   type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { labRepository } from '../../../src/testing/lab/labRepository.ts'
+} from '#testing/lab/isolatedLabApp.ts'
+import { labRepository } from '#testing/lab/labRepository.ts'
 
 const REGISTRY = 'registry.lab:5000'
 const COPY_STEP = 1

@@ -2,15 +2,10 @@
 import { execFileSync } from 'node:child_process'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../freshLab.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import {
-  freshFolder,
-  removeFolder,
-  startLabInstance,
-  type LabInstance,
-} from '../../../src/testing/lab/isolatedLabApp.ts'
-import { killDuringStep } from '../../../src/testing/lab/killDuringStep.ts'
-import { formatOperation } from '../../../src/testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { freshFolder, removeFolder, startLabInstance, type LabInstance } from '#testing/lab/isolatedLabApp.ts'
+import { killDuringStep } from '#testing/lab/killDuringStep.ts'
+import { formatOperation } from '#testing/lab/labApp.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
 const START_STEP = 4

@@ -2,12 +2,12 @@
 import { copyFileSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { addressOfNode, hasLab, hostKeyOfNode, lab, labScript } from '../../../src/testing/lab/labMachines.ts'
-import { testPipeline } from '../../../src/testing/stacks/testPipeline.ts'
-import { testStack } from '../../../src/testing/stacks/testStack.ts'
-import { runToSuccess } from '../../../src/testing/storage/volumeMigrationFixture.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
+import { addressOfNode, hasLab, hostKeyOfNode, lab, labScript } from '#testing/lab/labMachines.ts'
+import { testPipeline } from '#testing/stacks/testPipeline.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
+import { runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 const compose = (tag: string) => `version: "3.8"
 services:

@@ -1,7 +1,7 @@
 // Adds a volume to a running service and removes it again, verified with the Docker CLI.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { hasLab, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import { hasLab, tryOn } from '#testing/lab/labMachines.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
 
 const mounts = (): string =>
   dockerOn(

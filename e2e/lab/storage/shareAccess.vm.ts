@@ -3,12 +3,12 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { share } from '../../../src/shared/model/data/networkShare.ts'
-import { shareOptions } from '../../../src/shared/storage/shareOptions.ts'
-import { openDestination } from '../../../src/testing/backups/labDestination.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import type { LabApp } from '../../../src/testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { share } from '#shared/model/data/networkShare.ts'
+import { shareOptions } from '#shared/storage/shareOptions.ts'
+import { openDestination } from '#testing/backups/labDestination.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import type { LabApp } from '#testing/lab/labApp.ts'
 import {
   addExport,
   cleanVm,
@@ -22,11 +22,11 @@ import {
   VM_TIMEOUT_MS,
   vmApp,
   writeVmSshConfig,
-} from '../../../src/testing/lab/vmLab.ts'
-import { createProjectFolder } from '../../../src/testing/stacks/projectFolder.ts'
-import { filesAt } from '../../../src/testing/storage/filesAt.ts'
-import { clientOf, runToSuccess, toSource } from '../../../src/testing/storage/volumeMigrationFixture.ts'
-import { HELPER_IMAGE } from '../../../src/main/core/images/helperImage.ts'
+} from '#testing/lab/vmLab.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
+import { filesAt } from '#testing/storage/filesAt.ts'
+import { clientOf, runToSuccess, toSource } from '#testing/storage/volumeMigrationFixture.ts'
+import { HELPER_IMAGE } from '#core/images/helperImage.ts'
 
 const optionsOf = (path: string) =>
   shareOptions(share.parse({ kind: 'nfs', server: nfsServer, path, version: '3' }))

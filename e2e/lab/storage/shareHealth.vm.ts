@@ -1,12 +1,12 @@
 // Tests network shares that fail while tasks use them. The health warnings, alerts, metrics and errors must
 // name the file server.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { contract } from '../../../src/shared/contract/index.ts'
-import type { VolumeInventory } from '../../../src/shared/model/data/volume.ts'
-import { localClient } from '../../../src/shared/rpc/localClient.ts'
+import { contract } from '#shared/contract/index.ts'
+import type { VolumeInventory } from '#shared/model/data/volume.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
 import { scrape } from '../../../src/main/server/prometheus.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import type { LabApp } from '../../../src/testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import type { LabApp } from '#testing/lab/labApp.ts'
 import {
   addExport,
   isEngine20,
@@ -18,7 +18,7 @@ import {
   VM_TIMEOUT_MS,
   cleanVm,
   vmApp,
-} from '../../../src/testing/lab/vmLab.ts'
+} from '#testing/lab/vmLab.ts'
 
 describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, () => {
   let lab: LabApp

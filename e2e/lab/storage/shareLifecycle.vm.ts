@@ -1,12 +1,12 @@
 // Follows a share through its life, with only the actions and commands that Swarmdeck offers.
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import { share as shareSchema, type ShareTest } from '../../../src/shared/model/data/networkShare.ts'
-import { buildExportCommands, DEFAULT_EXPORT_PATH } from '../../../src/shared/storage/exportCommands.ts'
-import { shareOptions } from '../../../src/shared/storage/shareOptions.ts'
-import { openDestination } from '../../../src/testing/backups/labDestination.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import type { LabApp } from '../../../src/testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { share as shareSchema, type ShareTest } from '#shared/model/data/networkShare.ts'
+import { buildExportCommands, DEFAULT_EXPORT_PATH } from '#shared/storage/exportCommands.ts'
+import { shareOptions } from '#shared/storage/shareOptions.ts'
+import { openDestination } from '#testing/backups/labDestination.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import type { LabApp } from '#testing/lab/labApp.ts'
 import {
   cleanVm,
   dockerIn,
@@ -18,14 +18,14 @@ import {
   tryInVm,
   VM_TIMEOUT_MS,
   vmApp,
-} from '../../../src/testing/lab/vmLab.ts'
+} from '#testing/lab/vmLab.ts'
 import {
   clientOf,
   planSavedFile,
   runToSuccess,
   serviceVerbs,
-} from '../../../src/testing/storage/volumeMigrationFixture.ts'
-import { HELPER_IMAGE } from '../../../src/main/core/images/helperImage.ts'
+} from '#testing/storage/volumeMigrationFixture.ts'
+import { HELPER_IMAGE } from '#core/images/helperImage.ts'
 
 const NODES = [1, 2, 3]
 const OLD_SERVER = '10.77.0.4'

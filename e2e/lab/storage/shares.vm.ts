@@ -1,12 +1,8 @@
 // Mounts shares from real NFS and Samba servers on three nodes, and tests each cause of failure.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import {
-  share as shareSchema,
-  type ShareInput,
-  type ShareTest,
-} from '../../../src/shared/model/data/networkShare.ts'
-import { runToSuccess } from '../../../src/testing/storage/volumeMigrationFixture.ts'
-import type { LabApp } from '../../../src/testing/lab/labApp.ts'
+import { share as shareSchema, type ShareInput, type ShareTest } from '#shared/model/data/networkShare.ts'
+import { runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
+import type { LabApp } from '#testing/lab/labApp.ts'
 import {
   addExport,
   dockerIn,
@@ -19,7 +15,7 @@ import {
   resetServers,
   cleanVm,
   vmApp,
-} from '../../../src/testing/lab/vmLab.ts'
+} from '#testing/lab/vmLab.ts'
 
 const validShare = { kind: 'nfs', server: nfsServer, path: '/trusted', version: '4.2' } as const
 const team = { kind: 'cifs', server: nfsServer, share: 'team', user: 'clerk' } as const

@@ -1,11 +1,11 @@
 // Volume actions on a real swarm, verified with the Docker CLI on each node.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import type { ActionInput } from '../../../src/shared/actions/index.ts'
-import type { ShareTest } from '../../../src/shared/model/data/networkShare.ts'
-import type { Volume, VolumeInventory } from '../../../src/shared/model/data/volume.ts'
-import { hasLab, labScript, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import { dockerOn, labApp, formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { ShareTest } from '#shared/model/data/networkShare.ts'
+import type { Volume, VolumeInventory } from '#shared/model/data/volume.ts'
+import { hasLab, labScript, tryOn } from '#testing/lab/labMachines.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 const createService = (name: string, mount: string, ...flags: string[]): string =>

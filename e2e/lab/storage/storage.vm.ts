@@ -1,10 +1,10 @@
 // Tests NFS volumes on a real kernel. It covers sharing a volume among nodes, migrating to a share and a
 // failed mount.
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { share as shareSchema } from '../../../src/shared/model/data/networkShare.ts'
-import { shareOptions } from '../../../src/shared/storage/shareOptions.ts'
-import { formatOperation, type LabApp } from '../../../src/testing/lab/labApp.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import { share as shareSchema } from '#shared/model/data/networkShare.ts'
+import { shareOptions } from '#shared/storage/shareOptions.ts'
+import { formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   addExport,
   dockerIn,
@@ -15,9 +15,9 @@ import {
   VM_TIMEOUT_MS,
   cleanVm,
   vmApp,
-} from '../../../src/testing/lab/vmLab.ts'
-import { filesAt } from '../../../src/testing/storage/filesAt.ts'
-import { HELPER_IMAGE } from '../../../src/main/core/images/helperImage.ts'
+} from '#testing/lab/vmLab.ts'
+import { filesAt } from '#testing/storage/filesAt.ts'
+import { HELPER_IMAGE } from '#core/images/helperImage.ts'
 
 const validShare = { kind: 'nfs', server: nfsServer, path: '/trusted', version: '4.2' } as const
 const lines = (text: string): string[] => text.split('\n').filter(Boolean)

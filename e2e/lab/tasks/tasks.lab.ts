@@ -1,10 +1,10 @@
 // Tests listing processes, transferring files and replacing a task on a real worker.
 import { createHash, randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { Task } from '../../../src/shared/model/swarm/task.ts'
-import { hasLab, labScript } from '../../../src/testing/lab/labMachines.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
-import { dockerOn, labApp, type LabApp } from '../../../src/testing/lab/labApp.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { hasLab, labScript } from '#testing/lab/labMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { dockerOn, labApp, type LabApp } from '#testing/lab/labApp.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 const service = 'files'

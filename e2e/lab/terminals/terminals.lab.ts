@@ -3,14 +3,14 @@
 import { rmSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { HandlerContext } from '../../../src/shared/contract/index.ts'
-import type { Terminal, TerminalTarget } from '../../../src/shared/model/containers/terminal.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
+import type { Terminal, TerminalTarget } from '#shared/model/containers/terminal.ts'
 import type { App } from '../../../src/main/app.ts'
-import { testApp } from '../../../src/testing/appFixture.ts'
-import { hasLab, labDeps, labScript, sshTo, tryOn } from '../../../src/testing/lab/labMachines.ts'
-import type { TransportDeps } from '../../../src/main/core/dockerEndpoints/transportDeps.ts'
-import { HELPER_IMAGE } from '../../../src/main/core/images/helperImage.ts'
-import { eventually } from '../../../src/testing/lab/eventually.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { hasLab, labDeps, labScript, sshTo, tryOn } from '#testing/lab/labMachines.ts'
+import type { TransportDeps } from '#core/dockerEndpoints/transportDeps.ts'
+import { HELPER_IMAGE } from '#core/images/helperImage.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 
 const context: HandlerContext = {
   signal: new AbortController().signal,

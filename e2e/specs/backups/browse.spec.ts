@@ -1,7 +1,7 @@
 // Sets up incremental backups to a real S3 server, and gets one file back.
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { canStartLabS3, startLabS3, type LabS3 } from '../../../src/testing/backups/labS3.ts'
+import { canStartLabS3, startLabS3, type LabS3 } from '#testing/backups/labS3.ts'
 import { expect, test as base } from '../../fixtures/cluster.ts'
 import { trustHosts } from '../../fixtures/connect.ts'
 import { waitUntilRunning } from '../../fixtures/docker.ts'

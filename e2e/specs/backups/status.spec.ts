@@ -2,7 +2,7 @@
 // unsupported mounts. Also tests the URL that opens the restore dialog.
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { backupManifest, type BackupManifest } from '../../../src/shared/storage/backup.ts'
+import { backupManifest, type BackupManifest } from '#shared/storage/backup.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 

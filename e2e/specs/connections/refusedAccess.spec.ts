@@ -1,5 +1,5 @@
 // Counts failures in the servers' own logs, as fail2ban does.
-import { clusterPages } from '../../../src/renderer/api/clusterPages.ts'
+import { clusterPages } from '#api/clusterPages.ts'
 import { trustHosts } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/machines.ts'
 import { Cluster } from '../../pages/cluster.ts'

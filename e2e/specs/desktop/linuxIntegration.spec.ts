@@ -10,8 +10,8 @@ import { text } from 'node:stream/consumers'
 import { mergeTests } from '@playwright/test'
 import packageJson from '../../../package.json' with { type: 'json' }
 import { createAlertStore } from '../../../src/main/features/alerts/alertStore.ts'
-import type { SafeStorage } from '../../../src/main/core/store/keychain.ts'
-import { openDatabase } from '../../../src/main/core/store/database.ts'
+import type { SafeStorage } from '#core/store/keychain.ts'
+import { openDatabase } from '#core/store/database.ts'
 import { DesktopApp } from '../../electron/desktopApp.ts'
 import { electronFlags } from '../../electron/session.ts'
 import { hasName, test as withBus } from '../../fixtures/bus.ts'
@@ -20,7 +20,7 @@ import { stop } from '../../fixtures/browserHost.ts'
 import { Screen } from '../../pages/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'
-import { isLinux } from '../../../src/testing/platform/needs.ts'
+import { isLinux } from '#testing/platform/needs.ts'
 
 interface Fixtures {
   /** Starts a web server on loopback and resolves to its origin. */

@@ -13,7 +13,7 @@ import { stop } from '../../fixtures/browserHost.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'
-import { isLinux, isPosix, isRoot } from '../../../src/testing/platform/needs.ts'
+import { isLinux, isPosix, isRoot } from '#testing/platform/needs.ts'
 
 /** Proxies a Docker socket, but stalls requests for a volume's files so that a backup stays in progress. */
 async function stallDownloads(engineSocket: string, path: string) {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
-import { isLinux } from '../../../src/testing/platform/needs.ts'
+import { isLinux } from '#testing/platform/needs.ts'
 
 test(
   'the page is sandboxed, and the first launch makes no network requests',

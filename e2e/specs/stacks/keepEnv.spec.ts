@@ -1,6 +1,6 @@
 // A colleague opens a clone that has a sample .env, and lacks an env file.
 import { join } from 'node:path'
-import { writeFiles } from '../../../src/testing/stacks/writeFiles.ts'
+import { writeFiles } from '#testing/stacks/writeFiles.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'
 

@@ -1,6 +1,6 @@
 // The pages name the commit that answers, during and after a failed rollout.
 import { join } from 'node:path'
-import { TestRepository } from '../../../src/testing/stacks/repositoryFixture.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { connectToWindow } from '../../fixtures/settled.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'

@@ -1,9 +1,9 @@
 // Deploys folders of code and uploads, and settles their questions in the window.
 import { chmodSync } from 'node:fs'
 import { join } from 'node:path'
-import { siteCompose, siteFiles } from '../../../src/testing/compose/siteProject.ts'
+import { siteCompose, siteFiles } from '#testing/compose/siteProject.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
-import { writeFiles } from '../../../src/testing/stacks/writeFiles.ts'
+import { writeFiles } from '#testing/stacks/writeFiles.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'
 
 const longTimeout = { timeout: 120_000 }

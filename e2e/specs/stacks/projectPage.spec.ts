@@ -1,6 +1,6 @@
 // Follows a Git checkout's page through a new commit, a failed build, a failed migration and a rollback.
 import { join } from 'node:path'
-import { TestRepository } from '../../../src/testing/stacks/repositoryFixture.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { connectToWindow } from '../../fixtures/settled.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'

@@ -1,5 +1,5 @@
 // A remedy is saved in the stack's file, or its result says that it was not.
-import { expectSettled } from '../../../src/testing/settled/expectSettled.ts'
+import { expectSettled } from '#testing/settled/expectSettled.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { connectToWindow } from '../../fixtures/settled.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'

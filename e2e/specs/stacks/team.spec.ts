@@ -1,6 +1,6 @@
 // The window and a colleague's installation work on the same stack.
-import { testApp } from '../../../src/testing/appFixture.ts'
-import { testStack } from '../../../src/testing/stacks/testStack.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { socketOf } from '../../fixtures/demoSwarm.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'

@@ -1,7 +1,7 @@
 // The browser host's Folder card. upload.integration.test.ts compares the uploaded files with Git.
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
-import { writeFiles } from '../../../src/testing/stacks/projectFolder.ts'
+import { writeFiles } from '#testing/stacks/projectFolder.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'
 

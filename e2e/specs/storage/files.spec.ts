@@ -1,5 +1,5 @@
 // Repairs a crashing service through its Files tab, with a sudo login.
-import { pinnedImage } from '../../../src/shared/imageTags.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
 import { expect, test } from '../../fixtures/sudoServer.ts'
 import { Files } from '../../pages/files.ts'
 

@@ -1,5 +1,5 @@
 // Parses the options of `up` that set the addresses of a project's services.
-import type { DomainChanges } from '../../shared/compose/projectDomains.ts'
+import type { DomainChanges } from '#shared/compose/projectDomains.ts'
 import type { Terminal } from './terminal.ts'
 
 const CHOICE_PATTERN = /^services\.([^=]+?)\.address\.(\w+)=(.*)$/s

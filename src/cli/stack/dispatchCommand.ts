@@ -1,4 +1,4 @@
-import { asAppError } from '../../shared/rpc/dispatch.ts'
+import { asAppError } from '#shared/rpc/dispatch.ts'
 import type { StackVerb } from '../arguments.ts'
 import { exec } from './exec.ts'
 import { formatUsage } from './flags.ts'

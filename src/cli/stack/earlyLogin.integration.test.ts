@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import * as core from '../../main/core/core.ts'
-import * as coreBase from '../../main/core/coreBase.ts'
-import { EngineConnection } from '../../main/core/docker/connection/connection.ts'
-import { keyPair } from '../../testing/docker/keyPairFixture.ts'
-import { getKeyFingerprint, startSshServer } from '../../testing/docker/sshServerFixture.ts'
-import { startBuildingEngine } from '../../testing/engine/buildingEngine.ts'
-import { createProjectFolder } from '../../testing/stacks/projectFolder.ts'
+import * as core from '#core/core.ts'
+import * as coreBase from '#core/coreBase.ts'
+import { EngineConnection } from '#core/docker/connection/connection.ts'
+import { keyPair } from '#testing/docker/keyPairFixture.ts'
+import { getKeyFingerprint, startSshServer } from '#testing/docker/sshServerFixture.ts'
+import { startBuildingEngine } from '#testing/engine/buildingEngine.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 

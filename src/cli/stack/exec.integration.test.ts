@@ -1,10 +1,10 @@
 // `exec` on a simulated swarm. exec.lab.ts tests its streams.
 import { expect, onTestFinished, test } from 'vitest'
 import { startDemoEngine } from '../../demo/engine.ts'
-import { contract } from '../../shared/contract/index.ts'
-import { localClient } from '../../shared/rpc/localClient.ts'
-import { createProjectFolder } from '../../testing/stacks/projectFolder.ts'
-import { testApp } from '../../testing/appFixture.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
+import { testApp } from '#testing/appFixture.ts'
 
 test('exec chooses a task, and is checked and audited', { timeout: 60_000 }, async () => {
   const demo = await startDemoEngine({ nodes: 1, services: 0, randomEvents: false, speed: 100 })

@@ -1,8 +1,8 @@
 import { PassThrough } from 'node:stream'
 import { expect, onTestFinished, test } from 'vitest'
 import { runCommand } from '../../main/features/terminals/runCommand.ts'
-import { fakeEngine, type FakeResponse } from '../../testing/engine/fakeEngine.ts'
-import { stub } from '../../testing/stub.ts'
+import { fakeEngine, type FakeResponse } from '#testing/engine/fakeEngine.ts'
+import { stub } from '#testing/stub.ts'
 import { runInTask } from './exec.ts'
 import type { Session } from './session.ts'
 

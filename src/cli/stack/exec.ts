@@ -1,9 +1,9 @@
 // Runs a command in a task, and connects it to the standard streams.
 import type { Writable } from 'node:stream'
-import { commandInput } from '../../shared/actions/exec.ts'
-import { AppError } from '../../shared/errors.ts'
-import type { Task } from '../../shared/model/swarm/task.ts'
-import { capitalize, joinNames, toSentence } from '../../shared/text/strings.ts'
+import { commandInput } from '#shared/actions/exec.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { capitalize, joinNames, toSentence } from '#shared/text/strings.ts'
 import { findService } from './findServices.ts'
 import { formatFinding } from './formatPlan.ts'
 import { enterRawMode, RESET_MODES } from './rawMode.ts'

@@ -1,9 +1,9 @@
 // Finds the tasks that made a deploy fail, with their last log lines.
-import type { StackPlan } from '../../shared/model/swarm/stack.ts'
-import { errorMessage } from '../../shared/util/errorMessage.ts'
+import type { StackPlan } from '#shared/model/swarm/stack.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import type { FailedTask, Report } from './report.ts'
 import type { Session } from './session.ts'
-import { isStepOfService } from '../../shared/state/legacyText.ts'
+import { isStepOfService } from '#shared/state/legacyText.ts'
 
 const LOG_LINES = 20
 const UP_LOG_LINES = 1000

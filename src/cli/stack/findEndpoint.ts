@@ -1,12 +1,12 @@
 // Selects the Docker host with the same precedence as the Docker CLI: flags, DOCKER_HOST, DOCKER_CONTEXT,
 // then the current context.
 import { join } from 'node:path'
-import { readDockerContexts, readDockerHost } from '../../main/core/docker/connection/dockerContexts.ts'
-import { readTextFile } from '../../main/core/platform/textFiles.ts'
-import { tryParseJson } from '../../main/core/platform/tryParseJson.ts'
-import { AppError } from '../../shared/errors.ts'
-import type { Endpoint } from '../../shared/model/connection.ts'
-import { getPath, textOf } from '../../shared/util/json.ts'
+import { readDockerContexts, readDockerHost } from '#core/docker/connection/dockerContexts.ts'
+import { readTextFile } from '#core/platform/textFiles.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Endpoint } from '#shared/model/connection.ts'
+import { getPath, textOf } from '#shared/util/json.ts'
 import type { Options } from './options.ts'
 import type { Terminal } from './terminal.ts'
 

@@ -1,7 +1,7 @@
 // Finds the services that a command names.
-import { AppError } from '../../shared/errors.ts'
-import type { Service } from '../../shared/model/swarm/service.ts'
-import { joinNames } from '../../shared/text/strings.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { joinNames } from '#shared/text/strings.ts'
 import type { ReaderSession } from './session.ts'
 
 /** The name in the Compose file. */

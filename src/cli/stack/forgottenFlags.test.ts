@@ -1,7 +1,7 @@
 // Version 0.4 and the window record no flags. up.integration.test.ts has the deploys of `up`.
 import { expect, test } from 'vitest'
-import type { StackSource } from '../../shared/model/swarm/stack.ts'
-import { stub } from '../../testing/stub.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { stub } from '#testing/stub.ts'
 import { withForgottenFlags } from './forgottenFlags.ts'
 import type { Project } from './readProject.ts'
 import type { Session } from './session.ts'

@@ -1,19 +1,19 @@
 // Compares the files, profiles and env files of `up` with those of the last deploy. A forgotten `-f` would deploy
 // development settings to production.
 import { isAbsolute, posix, relative, resolve } from 'node:path'
-import { findDefaultFiles } from '../../shared/compose/defaultFiles.ts'
+import { findDefaultFiles } from '#shared/compose/defaultFiles.ts'
 import {
   ENV_FILES_CHOICE,
   FILES_FOLDER_CHOICE,
   NAMED_OVERRIDE_CHOICE,
   OVERRIDE_CHOICE,
   readProjectRecord,
-} from '../../shared/compose/projectRecord.ts'
-import { AppError } from '../../shared/errors.ts'
-import { optionFix } from '../../shared/fix.ts'
-import type { StackSource } from '../../shared/model/swarm/stack.ts'
-import { toPosixPath } from '../../shared/text/localPath.ts'
-import { shellLine } from '../../shared/text/shellQuote.ts'
+} from '#shared/compose/projectRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import { optionFix } from '#shared/fix.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { toPosixPath } from '#shared/text/localPath.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
 import { parseOptions } from './options.ts'
 import { canConfirm } from './plan.ts'
 import { readProject, type Project } from './readProject.ts'

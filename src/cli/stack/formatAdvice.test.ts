@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { AppError } from '../../shared/errors.ts'
-import { ACCEPT_OUTAGE, optionFix, overrideFix, type Fix } from '../../shared/fix.ts'
+import { AppError } from '#shared/errors.ts'
+import { ACCEPT_OUTAGE, optionFix, overrideFix, type Fix } from '#shared/fix.ts'
 import { formatAdvice, formatErrorAdvice } from './formatAdvice.ts'
 
 test.each<[Fix, string[]]>([

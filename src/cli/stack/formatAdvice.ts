@@ -1,8 +1,8 @@
 // Formats a hint and its fixes for a terminal.
-import { action, commandLine } from '../../shared/actions/index.ts'
-import { assertNever, hints, type AppErrorData, type ErrorCode } from '../../shared/errors.ts'
-import type { Fix, FixOption } from '../../shared/fix.ts'
-import { shellQuote } from '../../shared/text/shellQuote.ts'
+import { action, commandLine } from '#shared/actions/index.ts'
+import { assertNever, hints, type AppErrorData, type ErrorCode } from '#shared/errors.ts'
+import type { Fix, FixOption } from '#shared/fix.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 
 /** The default hints of these codes describe the window. */
 const DEFAULT_HINTS: Partial<Record<ErrorCode, string>> = {

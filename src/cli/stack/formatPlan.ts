@@ -1,8 +1,8 @@
 // Formats a plan as a diff. The planner has already masked the secret values.
-import { withoutBuildFields } from '../../shared/compose/builtImages.ts'
-import type { PlanField, PlanFinding, PlanItem, StackPlan } from '../../shared/model/swarm/stack.ts'
-import { shellQuote } from '../../shared/text/shellQuote.ts'
-import { capitalize } from '../../shared/text/strings.ts'
+import { withoutBuildFields } from '#shared/compose/builtImages.ts'
+import type { PlanField, PlanFinding, PlanItem, StackPlan } from '#shared/model/swarm/stack.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { capitalize } from '#shared/text/strings.ts'
 import { formatAdvice } from './formatAdvice.ts'
 import type { Line } from './terminal.ts'
 

@@ -1,8 +1,8 @@
 // Formats the plan of `up` in the project's terms, without the internal names of its builds.
-import { isBuildConstraint } from '../../shared/apps/localImages.ts'
-import { BUILT_IMAGE_PATTERN, willBuild, withoutBuildFields } from '../../shared/compose/builtImages.ts'
-import type { PlanItem, StackPlan } from '../../shared/model/swarm/stack.ts'
-import { joinNames } from '../../shared/text/strings.ts'
+import { isBuildConstraint } from '#shared/apps/localImages.ts'
+import { BUILT_IMAGE_PATTERN, willBuild, withoutBuildFields } from '#shared/compose/builtImages.ts'
+import type { PlanItem, StackPlan } from '#shared/model/swarm/stack.ts'
+import { joinNames } from '#shared/text/strings.ts'
 import { formatBuilds, formatItem, formatPlan, hasChanges } from './formatPlan.ts'
 
 /** These notes follow from the settings alone. Revisions store only the translation's notes. */

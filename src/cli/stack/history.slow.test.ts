@@ -1,7 +1,7 @@
 // Tests the commands on a stack that others deploy too.
 import { expect, test, vi } from 'vitest'
-import { startSharedSwarm } from '../../testing/stacks/sharedSwarm.ts'
-import { testPipeline } from '../../testing/stacks/testPipeline.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
+import { testPipeline } from '#testing/stacks/testPipeline.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 

@@ -1,7 +1,7 @@
 // Lists a stack's revisions, and selects the target of a rollback.
-import { formatCode } from '../../shared/compose/builtImages.ts'
-import { AppError } from '../../shared/errors.ts'
-import type { StackRevision } from '../../shared/model/swarm/stack.ts'
+import { formatCode } from '#shared/compose/builtImages.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StackRevision } from '#shared/model/swarm/stack.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
 import { formatTable } from './terminal.ts'

@@ -1,6 +1,6 @@
 // Names the person or pipeline that runs a command, for the stack's history.
 import { hostname } from 'node:os'
-import type { Caller } from '../../shared/contract/index.ts'
+import type { Caller } from '#shared/contract/index.ts'
 import type { Terminal } from './terminal.ts'
 
 /** The first match applies. Gitea also sets GitHub's variables, and all of them set `CI`. */

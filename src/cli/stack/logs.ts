@@ -1,6 +1,6 @@
 // Prints the merged logs of a stack's services, with a prefix per task.
-import { truncationMarker, type LogLine } from '../../shared/model/containers/logLine.ts'
-import type { Task } from '../../shared/model/swarm/task.ts'
+import { truncationMarker, type LogLine } from '#shared/model/containers/logLine.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import { findServices, toShortName } from './findServices.ts'
 import type { ReaderSession } from './session.ts'
 import { INTERRUPTED_EXIT_CODE, sanitize } from './terminal.ts'

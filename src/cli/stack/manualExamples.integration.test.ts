@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { startDemoEngine } from '../../demo/engine.ts'
-import { createProjectFolder, type Files } from '../../testing/stacks/projectFolder.ts'
+import { createProjectFolder, type Files } from '#testing/stacks/projectFolder.ts'
 import { flagsByVerb } from './flags.ts'
 
 vi.setConfig({ testTimeout: 120_000 })

@@ -3,8 +3,8 @@ import Docker from 'dockerode'
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
 import { startDemoEngine, type DemoEngine } from '../../demo/engine.ts'
 import * as defaults from '../../main/features/stacks/plan/updateDefaults.ts'
-import { startFastClock } from '../../testing/fastClock.ts'
-import { createProjectFolder } from '../../testing/stacks/projectFolder.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
 import type { Report } from './report.ts'
 
 let demo: DemoEngine

@@ -1,9 +1,9 @@
 // Prints a deploy's progress: one line per result for `up`, and otherwise every change of a step.
-import type { StackPlan } from '../../shared/model/swarm/stack.ts'
-import type { Operation, OperationStep } from '../../shared/state/operation.ts'
-import { joinNames } from '../../shared/text/strings.ts'
-import { formatPreciseBytes } from '../../shared/text/units.ts'
-import { pluralize } from '../../main/core/actions/previewText.ts'
+import type { StackPlan } from '#shared/model/swarm/stack.ts'
+import type { Operation, OperationStep } from '#shared/state/operation.ts'
+import { joinNames } from '#shared/text/strings.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { pluralize } from '#core/actions/previewText.ts'
 import { toProjectNames } from './formatProjectPlan.ts'
 import type { Session } from './session.ts'
 

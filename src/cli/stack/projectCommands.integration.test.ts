@@ -3,8 +3,8 @@ import Docker from 'dockerode'
 import { Writable } from 'node:stream'
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { startDemoEngine } from '../../demo/engine.ts'
-import { startFastClock } from '../../testing/fastClock.ts'
-import { createProjectFolder, type Files } from '../../testing/stacks/projectFolder.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { createProjectFolder, type Files } from '#testing/stacks/projectFolder.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 beforeAll(startFastClock)

@@ -1,6 +1,6 @@
 // Splits a command line into flags and operands, in the syntax of the Docker CLI. `options.ts` validates the values.
 import { parseArgs } from 'node:util'
-import { AppError } from '../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { describeUnknown, type StackVerb } from '../arguments.ts'
 import { flagsByVerb, isComposeOnly } from './flags.ts'
 

@@ -1,25 +1,20 @@
 // Finds and reads a Compose project as `docker compose` does.
 import { readdir, readFile } from 'node:fs/promises'
 import { basename, delimiter, dirname, isAbsolute, join, parse, resolve } from 'node:path'
-import { dotEnvOf, variablesOf } from '../../main/core/compose/load/loadFiles.ts'
-import { ProjectFiles } from '../../main/core/compose/resolve/projectReader.ts'
-import { findProjectName } from '../../main/core/compose/resolve/resolveProject.ts'
-import { isInsideFolder, relativePosixPath } from '../../main/core/platform/paths.ts'
+import { dotEnvOf, variablesOf } from '#core/compose/load/loadFiles.ts'
+import { ProjectFiles } from '#core/compose/resolve/projectReader.ts'
+import { findProjectName } from '#core/compose/resolve/resolveProject.ts'
+import { isInsideFolder, relativePosixPath } from '#core/platform/paths.ts'
 import { readComposeFiles, stackFileOf } from '../../main/features/stacks/index.ts'
-import { findDefaultFiles } from '../../shared/compose/defaultFiles.ts'
+import { findDefaultFiles } from '#shared/compose/defaultFiles.ts'
 import {
   ENV_FILES_CHOICE,
   FILES_FOLDER_CHOICE,
   KEEP_ENV_CHOICE,
   NAMED_OVERRIDE_CHOICE,
-} from '../../shared/compose/projectRecord.ts'
-import { AppError } from '../../shared/errors.ts'
-import {
-  stackName,
-  type StackFile,
-  type StackSource,
-  type AdaptChoices,
-} from '../../shared/model/swarm/stack.ts'
+} from '#shared/compose/projectRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import { stackName, type StackFile, type StackSource, type AdaptChoices } from '#shared/model/swarm/stack.ts'
 import type { Options } from './options.ts'
 import { readInputFile, readVariables } from './readStackFiles.ts'
 import type { Terminal } from './terminal.ts'

@@ -1,8 +1,8 @@
 // The demo engine fails every task whose tag contains "broken". recover.lab.ts has the failures of a site check.
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { startDemoEngine, type DemoEngine } from '../../demo/engine.ts'
-import { startFastClock } from '../../testing/fastClock.ts'
-import { createProjectFolder } from '../../testing/stacks/projectFolder.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
 import type { Report } from './report.ts'
 
 let demo: DemoEngine

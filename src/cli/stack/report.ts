@@ -1,8 +1,8 @@
-import type { AppErrorData } from '../../shared/errors.ts'
-import type { ClusterHealth } from '../../shared/state/cluster.ts'
-import type { Operation } from '../../shared/state/operation.ts'
-import type { Service } from '../../shared/model/swarm/service.ts'
-import type { StackPlan, StackRevision, Adaptation } from '../../shared/model/swarm/stack.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { ClusterHealth } from '#shared/state/cluster.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { StackPlan, StackRevision, Adaptation } from '#shared/model/swarm/stack.ts'
 
 export interface FailedTask {
   readonly service: string

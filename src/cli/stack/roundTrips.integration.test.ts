@@ -2,13 +2,13 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { ClientRequest } from 'node:http'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { ClusterPoller } from '../../main/core/state/feed/clusterPoller.ts'
-import { getPath } from '../../shared/util/json.ts'
-import { keyPair } from '../../testing/docker/keyPairFixture.ts'
-import { startRoundTripRelay } from '../../testing/docker/roundTripRelay.ts'
-import { getKeyFingerprint, startSshServer } from '../../testing/docker/sshServerFixture.ts'
-import { startBuildingEngine } from '../../testing/engine/buildingEngine.ts'
-import { createProjectFolder } from '../../testing/stacks/projectFolder.ts'
+import { ClusterPoller } from '#core/state/feed/clusterPoller.ts'
+import { getPath } from '#shared/util/json.ts'
+import { keyPair } from '#testing/docker/keyPairFixture.ts'
+import { startRoundTripRelay } from '#testing/docker/roundTripRelay.ts'
+import { getKeyFingerprint, startSshServer } from '#testing/docker/sshServerFixture.ts'
+import { startBuildingEngine } from '#testing/engine/buildingEngine.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
 

@@ -1,8 +1,8 @@
 // Runs a command in a temporary task of a deployed service.
 import type { OneOffRequest } from '../../main/features/oneOffTasks/index.ts'
 import { formatErrorAdvice } from './formatAdvice.ts'
-import { AppError } from '../../shared/errors.ts'
-import { shellWords } from '../../shared/text/shellWords.ts'
+import { AppError } from '#shared/errors.ts'
+import { shellWords } from '#shared/text/shellWords.ts'
 import { parseCommandInput, runInTask } from './exec.ts'
 import { findService } from './findServices.ts'
 import type { Session } from './session.ts'

@@ -1,16 +1,16 @@
 // Connects to the cluster while the rest of the program loads. Each static import here delays the login.
-import { loadWhileConnecting } from '../../main/core/coreBase.ts'
-import { AppError } from '../../shared/errors.ts'
+import { loadWhileConnecting } from '#core/coreBase.ts'
+import { AppError } from '#shared/errors.ts'
 import type { StackVerb } from '../arguments.ts'
 import { openTarget } from './openTarget.ts'
 import { readFlags } from './readFlags.ts'
 import type { Terminal } from './terminal.ts'
 
 const PARTS = [
-  () => import('../../shared/actions/index.ts'),
+  () => import('#shared/actions/index.ts'),
   () => import('./options.ts'),
   () => import('./dispatchCommand.ts'),
-  () => import('../../main/core/core.ts'),
+  () => import('#core/core.ts'),
 ]
 
 /** Returns the exit code: 0 for success, 1 for any failure, and 2 if `plan --exit-code` finds changes. */

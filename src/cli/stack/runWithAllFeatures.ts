@@ -1,5 +1,5 @@
 // The commands that need the whole backend.
-import { readProjectRecord } from '../../shared/compose/projectRecord.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
 import { deploy } from './deploy.ts'
 import { down } from './down.ts'
 import { hasChanges } from './formatPlan.ts'

@@ -1,10 +1,10 @@
 // Starts Swarmdeck for a single CLI command and shuts it down afterward. No background jobs run.
-import type { CoreBase } from '../../main/core/coreBase.ts'
-import type { AppDeps } from '../../main/core/deps.ts'
-import type { Caller } from '../../shared/contract/index.ts'
-import { AppError } from '../../shared/errors.ts'
-import type { Connection } from '../../shared/model/connection.ts'
-import { localClient } from '../../shared/rpc/localClient.ts'
+import type { CoreBase } from '#core/coreBase.ts'
+import type { AppDeps } from '#core/deps.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
 import { identifyCaller } from './identifyCaller.ts'
 import { clusterNotFoundError } from './openTarget.ts'
 import type { Options } from './options.ts'
@@ -35,7 +35,7 @@ async function startReader(deps: AppDeps, base: CoreBase, caller: Caller) {
 }
 
 async function startApp(deps: AppDeps, base: CoreBase, caller: Caller) {
-  const { contract } = await import('../../shared/contract/index.ts')
+  const { contract } = await import('#shared/contract/index.ts')
   const app = await (await import('../../main/app.ts')).createApp(deps, base)
   return {
     client: localClient(contract, app.handlers, caller),

@@ -1,17 +1,17 @@
 // Translates a project for Swarm with the command's choices, and reports its problems.
-import { variablesOf } from '../../main/core/compose/load/loadFiles.ts'
-import { loadStack } from '../../main/core/compose/loadStack.ts'
-import { ProjectFiles } from '../../main/core/compose/resolve/projectReader.ts'
-import { resolveProject } from '../../main/core/compose/resolve/resolveProject.ts'
+import { variablesOf } from '#core/compose/load/loadFiles.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
+import { ProjectFiles } from '#core/compose/resolve/projectReader.ts'
+import { resolveProject } from '#core/compose/resolve/resolveProject.ts'
 import {
   BUILD_NODE_CHOICE,
   OVERRIDE_CHOICE,
   PROJECT_KEY,
   REGISTRY_CHOICE,
-} from '../../shared/compose/projectRecord.ts'
-import { AppError } from '../../shared/errors.ts'
-import { optionFix } from '../../shared/fix.ts'
-import type { Adaptation, ComposeProblem, StackSource } from '../../shared/model/swarm/stack.ts'
+} from '#shared/compose/projectRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import { optionFix } from '#shared/fix.ts'
+import type { Adaptation, ComposeProblem, StackSource } from '#shared/model/swarm/stack.ts'
 import type { Project } from './readProject.ts'
 import { assertValid } from './readStackFiles.ts'
 import type { Report } from './report.ts'

@@ -1,7 +1,7 @@
 // Resolves the Compose project in the current folder, translates it, and plans it. One operation builds and deploys it.
-import { formatCode, isOtherRepository } from '../../shared/compose/builtImages.ts'
-import { readProjectRecord } from '../../shared/compose/projectRecord.ts'
-import type { StackPlan } from '../../shared/model/swarm/stack.ts'
+import { formatCode, isOtherRepository } from '#shared/compose/builtImages.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { StackPlan } from '#shared/model/swarm/stack.ts'
 import { deploy } from './deploy.ts'
 import { withForgottenFlags } from './forgottenFlags.ts'
 import type { Options } from './options.ts'

@@ -3,11 +3,11 @@ import { spawnSync } from 'node:child_process'
 import Docker from 'dockerode'
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { startDemoEngine } from '../../demo/engine.ts'
-import { databaseStorage } from '../../shared/databases/databaseStorage.ts'
-import type { ServiceSpec } from '../../shared/services/dockerSpec.ts'
-import { getPath, recordOf } from '../../shared/util/json.ts'
-import { startFastClock } from '../../testing/fastClock.ts'
-import { createProjectFolder, type Files } from '../../testing/stacks/projectFolder.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { getPath, recordOf } from '#shared/util/json.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { createProjectFolder, type Files } from '#testing/stacks/projectFolder.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 beforeAll(startFastClock)

@@ -1,8 +1,8 @@
 // Builds with `up` on one simulated node. builds.lab.ts covers BuildKit and the copies to other nodes.
 import { beforeAll, expect, test, vi } from 'vitest'
-import { startBuildingEngine } from '../../testing/engine/buildingEngine.ts'
-import { sleep, startFastClock } from '../../testing/fastClock.ts'
-import { createProjectFolder, type Files } from '../../testing/stacks/projectFolder.ts'
+import { startBuildingEngine } from '#testing/engine/buildingEngine.ts'
+import { sleep, startFastClock } from '#testing/fastClock.ts'
+import { createProjectFolder, type Files } from '#testing/stacks/projectFolder.ts'
 import type { Report } from './report.ts'
 
 vi.setConfig({ testTimeout: 60_000 })

@@ -1,11 +1,11 @@
 // Each command has its own data folder, so it learns of the earlier revisions through the swarm.
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { startBuildingEngine } from '../../testing/engine/buildingEngine.ts'
-import { startFastClock } from '../../testing/fastClock.ts'
-import { connectTestApp } from '../../testing/lab/labApp.ts'
-import { clientOf } from '../../testing/storage/volumeMigrationFixture.ts'
-import { createProjectFolder } from '../../testing/stacks/projectFolder.ts'
-import { TestRepository } from '../../testing/stacks/repositoryFixture.ts'
+import { startBuildingEngine } from '#testing/engine/buildingEngine.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { connectTestApp } from '#testing/lab/labApp.ts'
+import { clientOf } from '#testing/storage/volumeMigrationFixture.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 import type { Report } from './report.ts'
 
 vi.setConfig({ testTimeout: 60_000 })

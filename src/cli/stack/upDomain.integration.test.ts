@@ -3,8 +3,8 @@ import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { compareSync } from 'bcryptjs'
 import Docker from 'dockerode'
 import { startDemoEngine } from '../../demo/engine.ts'
-import { startFastClock } from '../../testing/fastClock.ts'
-import { createProjectFolder } from '../../testing/stacks/projectFolder.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 beforeAll(startFastClock)

@@ -1,9 +1,9 @@
 // Each command has a new data folder, so it knows only the history that the swarm has.
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { startDemoEngine, type DemoEngine } from '../../demo/engine.ts'
-import { startBuildingEngine } from '../../testing/engine/buildingEngine.ts'
-import { startFastClock } from '../../testing/fastClock.ts'
-import { createProjectFolder, type Files } from '../../testing/stacks/projectFolder.ts'
+import { startBuildingEngine } from '#testing/engine/buildingEngine.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { createProjectFolder, type Files } from '#testing/stacks/projectFolder.ts'
 import type { Report } from './report.ts'
 
 vi.setConfig({ testTimeout: 60_000 })

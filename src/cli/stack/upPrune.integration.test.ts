@@ -2,8 +2,8 @@
 import Docker from 'dockerode'
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { startDemoEngine } from '../../demo/engine.ts'
-import { startFastClock } from '../../testing/fastClock.ts'
-import { createProjectFolder } from '../../testing/stacks/projectFolder.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 beforeAll(startFastClock)

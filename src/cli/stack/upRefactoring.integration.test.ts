@@ -3,9 +3,9 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { startDemoEngine, type DemoEngine } from '../../demo/engine.ts'
-import { startFastClock } from '../../testing/fastClock.ts'
-import { createProjectFolder, type Files } from '../../testing/stacks/projectFolder.ts'
-import { TestRepository } from '../../testing/stacks/repositoryFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { createProjectFolder, type Files } from '#testing/stacks/projectFolder.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 import type { Report } from './report.ts'
 
 vi.setConfig({ testTimeout: 60_000 })

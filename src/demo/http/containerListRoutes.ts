@@ -5,7 +5,7 @@ import {
   SERVICE_ID_LABEL,
   SERVICE_NAME_LABEL,
   TASK_ID_LABEL,
-} from '../../shared/util/dockerLabels.ts'
+} from '#shared/util/dockerLabels.ts'
 import { isPastRunning, type DemoNode } from '../swarmObjectSchemas.ts'
 import { hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'

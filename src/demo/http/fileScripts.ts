@@ -5,7 +5,7 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import type { DemoFiles } from '../containerFiles.ts'
 import { extractFiles, packFiles } from './containerRoutes.ts'
-import { FILE_EXIT } from '../../shared/model/containers/containerFile.ts'
+import { FILE_EXIT } from '#shared/model/containers/containerFile.ts'
 
 const PREFIX = 'swarmdeck-files-'
 const TYPE_BITS = { folder: 0o40000, file: 0o100000, link: 0o120000 }

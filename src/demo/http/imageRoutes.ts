@@ -1,5 +1,5 @@
 // Images, build cache and disk usage on each demo node.
-import { parseBuiltImage } from '../../shared/apps/localImages.ts'
+import { parseBuiltImage } from '#shared/apps/localImages.ts'
 import type { DemoNode, DemoTask } from '../swarmObjectSchemas.ts'
 import { digestOf, hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'

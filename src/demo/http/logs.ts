@@ -1,5 +1,5 @@
 // GET /services/{id}/logs, /tasks/{id}/logs and /containers/{id}/logs. Each frame is an 8-byte header and one line.
-import { NODE_ID_LABEL } from '../../shared/util/dockerLabels.ts'
+import { NODE_ID_LABEL } from '#shared/util/dockerLabels.ts'
 import type { DemoTask } from '../swarmObjectSchemas.ts'
 import { DockerApiError } from '../dockerApiError.ts'
 import { findService, findTask } from '../swarm/findObject.ts'

@@ -5,7 +5,7 @@ import { DockerApiError } from '../dockerApiError.ts'
 import type { DemoNode } from '../swarmObjectSchemas.ts'
 import type { Simulation } from '../simulation.ts'
 import { MAX_API_VERSION, MIN_API_VERSION } from './systemResponses.ts'
-import { isVersionBelow } from '../../shared/util/compareVersions.ts'
+import { isVersionBelow } from '#shared/util/compareVersions.ts'
 
 export interface RouteContext {
   readonly simulation: Simulation

@@ -1,6 +1,6 @@
 // The volumes on each demo node, whether mounted by tasks or created manually.
 import { z } from 'zod'
-import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import type { DemoNode, DemoTask } from '../swarmObjectSchemas.ts'
 import { hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'

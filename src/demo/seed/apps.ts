@@ -1,7 +1,7 @@
 // Marks two services of the `shop` stack as apps that were deployed from Git. Each app gets earlier versions,
 // so that users can try a rollback.
-import { toAppRecordLabel } from '../../shared/apps/appStateLabels.ts'
-import { DAY_MS, HOUR_MS } from '../../shared/util/unitSizes.ts'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import { DAY_MS, HOUR_MS } from '#shared/util/unitSizes.ts'
 import { digestOf } from '../random.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { toRouteLabels } from './servicePlan.ts'

@@ -1,9 +1,9 @@
 // The demo's main services. A smaller demo takes the first ones, so add new services at the end.
-import { STOPPED_LABEL } from '../../shared/model/swarm/service.ts'
-import { CHECK_LABEL } from '../../shared/network/siteCheckUrls.ts'
-import { MIB, SECOND_NS } from '../../shared/util/unitSizes.ts'
-import { shareOptions } from '../../shared/storage/shareOptions.ts'
-import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
+import { STOPPED_LABEL } from '#shared/model/swarm/service.ts'
+import { CHECK_LABEL } from '#shared/network/siteCheckUrls.ts'
+import { MIB, SECOND_NS } from '#shared/util/unitSizes.ts'
+import { shareOptions } from '#shared/storage/shareOptions.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import { DEMO_SHARE } from '../tour.ts'
 import { toRouteLabels, type ServicePlan } from './servicePlan.ts'
 

@@ -1,6 +1,6 @@
 // Seeds the demo swarm with past events and the matching changes to its objects.
-import { MINUTE_MS } from '../../shared/util/unitSizes.ts'
-import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
+import { MINUTE_MS } from '#shared/util/unitSizes.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import type { DemoSecret, DemoService } from '../swarmObjectSchemas.ts'
 import { digestOf } from '../random.ts'
 import { getEventFields } from '../swarm/emitEvents.ts'

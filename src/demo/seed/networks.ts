@@ -1,6 +1,6 @@
 // The demo swarm's networks: Docker's built-in networks and the overlay networks of each stack.
-import { DAY_MS } from '../../shared/util/unitSizes.ts'
-import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import type { DemoNetwork } from '../swarmObjectSchemas.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 

@@ -1,4 +1,4 @@
-import { GIB } from '../../shared/util/unitSizes.ts'
+import { GIB } from '#shared/util/unitSizes.ts'
 import type { DemoNode } from '../swarmObjectSchemas.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { getCertificateAuthority } from './certificateAuthorities.ts'

@@ -1,6 +1,6 @@
 // Seeds a simulated swarm with nodes, networks, secrets, services and running tasks.
-import { DAY_MS } from '../../shared/util/unitSizes.ts'
-import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import type { DemoSecret, DemoService } from '../swarmObjectSchemas.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { parseConstraints, satisfies } from '../swarm/constraints.ts'

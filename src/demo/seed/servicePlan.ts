@@ -1,5 +1,5 @@
 // Expands a compact service description into a Docker service spec.
-import { STACK_IMAGE_LABEL, STACK_LABEL } from '../../shared/util/dockerLabels.ts'
+import { STACK_IMAGE_LABEL, STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import { serviceSpec, type ChangePolicy, type PortConfig, type ServiceSpec } from '../swarmObjectSchemas.ts'
 import { digestOf } from '../random.ts'
 

@@ -1,6 +1,6 @@
 // Old images and stopped containers on the demo's nodes, left over from earlier versions and builds.
-import { isLocalImage } from '../../shared/apps/localImages.ts'
-import { DAY_MS } from '../../shared/util/unitSizes.ts'
+import { isLocalImage } from '#shared/apps/localImages.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
 import type { DemoNode } from '../swarmObjectSchemas.ts'
 import { digestOf, hash32 } from '../random.ts'
 import type { Cluster } from '../swarm/cluster.ts'

@@ -1,6 +1,6 @@
 // Reconciles tasks with the desired state: replicas, global services, jobs, restarts, updates and drained nodes.
-import { DEFAULT_RESTART_DELAY_MS } from '../../shared/model/swarm/service.ts'
-import { NS_PER_MS } from '../../shared/util/unitSizes.ts'
+import { DEFAULT_RESTART_DELAY_MS } from '#shared/model/swarm/service.ts'
+import { NS_PER_MS } from '#shared/util/unitSizes.ts'
 import { type DemoNode, type DemoService, type DemoTask, isPastRunning } from '../swarmObjectSchemas.ts'
 import { emitServiceEvent, getEventFields } from './emitEvents.ts'
 import { type Cluster, shouldBeRunning } from './cluster.ts'

@@ -1,7 +1,7 @@
 // Simulates the resource usage of containers and nodes, as the counters and gauges that the kernel reports.
 // Container usage is computed from the current time, so all clients see the same values.
-import { DAY_MS, GIB, MIB } from '../../shared/util/unitSizes.ts'
-import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
+import { DAY_MS, GIB, MIB } from '#shared/util/unitSizes.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import type { DemoNode, DemoTask } from '../swarmObjectSchemas.ts'
 import { hash32 } from '../random.ts'
 import { runsOutOfMemory } from '../tour.ts'

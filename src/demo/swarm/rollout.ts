@@ -1,5 +1,5 @@
 // A rolling update or rollback. It replaces tasks slot by slot, monitors failures and reports the outcome.
-import { NS_PER_MS } from '../../shared/util/unitSizes.ts'
+import { NS_PER_MS } from '#shared/util/unitSizes.ts'
 import { type DemoService, type DemoTask, isPastRunning } from '../swarmObjectSchemas.ts'
 import type { Cluster } from './cluster.ts'
 import { isDirty } from './isTaskDirty.ts'

@@ -1,7 +1,7 @@
 // Simulates a task's lifecycle with Docker's states, messages, errors and typical durations.
-import { DEFAULT_STOP_GRACE_MS, RUN_ONCE_LABEL } from '../../shared/model/swarm/service.ts'
-import { getPath, numberOf } from '../../shared/util/json.ts'
-import { NS_PER_MS } from '../../shared/util/unitSizes.ts'
+import { DEFAULT_STOP_GRACE_MS, RUN_ONCE_LABEL } from '#shared/model/swarm/service.ts'
+import { getPath, numberOf } from '#shared/util/json.ts'
+import { NS_PER_MS } from '#shared/util/unitSizes.ts'
 import type { DemoService, DemoTask, TaskState } from '../swarmObjectSchemas.ts'
 import { isPastRunning } from '../swarmObjectSchemas.ts'
 import type { Cluster } from './cluster.ts'

@@ -1,5 +1,5 @@
 // The services that every feature builds on: the store, the connections and the cluster state.
-import type { Caller } from '../../shared/contract/index.ts'
+import type { Caller } from '#shared/contract/index.ts'
 import { openCoreBase, type CoreBase } from './coreBase.ts'
 import type { AppDeps } from './deps.ts'
 import { openHost } from './hosts/openHost.ts'

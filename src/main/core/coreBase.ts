@@ -2,7 +2,7 @@
 import net from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { hasTourSize } from '../../demo/tour.ts'
-import { waitAtMost } from '../../shared/util/withTimeout.ts'
+import { waitAtMost } from '#shared/util/withTimeout.ts'
 import type { AppDeps } from './deps.ts'
 import { EngineConnection } from './docker/connection/connection.ts'
 import type { TransportDeps } from './dockerEndpoints/transportDeps.ts'

@@ -1,4 +1,4 @@
-import type { Caller, Handlers } from '../../shared/contract/index.ts'
+import type { Caller, Handlers } from '#shared/contract/index.ts'
 import type { ActionTable } from './actions/defineAction.ts'
 import type { ActionTools } from './actions/actionTools.ts'
 import type { Lease } from './store/crossProcessLease.ts'

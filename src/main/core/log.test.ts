@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { openLog } from './log.ts'
-import { expectMode } from '../../testing/platform/platformFixture.ts'
+import { expectMode } from '#testing/platform/platformFixture.ts'
 
 function folder(): string {
   const dir = mkdtempSync(join(tmpdir(), 'swarmdeck-log-'))

@@ -2,8 +2,8 @@
 // page.
 import { EventEmitter, once } from 'node:events'
 import type { BrowserWindow } from 'electron'
-import type { DesktopEvent } from '../../shared/contract/desktop.ts'
-import type { Log } from '../core/deps.ts'
+import type { DesktopEvent } from '#shared/contract/desktop.ts'
+import type { Log } from '#core/deps.ts'
 import { showMessage } from './dialogs.ts'
 
 export class AppWindow {

@@ -2,8 +2,8 @@ import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { AppError } from '../../shared/errors.ts'
-import { openLog } from '../core/log.ts'
+import { AppError } from '#shared/errors.ts'
+import { openLog } from '#core/log.ts'
 import { formatDiagnostics } from './diagnostics.ts'
 
 it('copies the messages and error codes of the log, but not their details', () => {

@@ -1,8 +1,8 @@
 // The main-process side of a window's IPC transport. The page sends a session ID with each message, and a new
 // ID starts a new transport. The page picks a new ID after a reload or after its transport was closed.
 import { ipcMain, type IpcMainEvent, type WebContents } from 'electron'
-import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
-import type { Log } from '../core/deps.ts'
+import { TransportListeners, type RpcTransport } from '#shared/rpc/transport.ts'
+import type { Log } from '#core/deps.ts'
 import { isAppUrl } from './sessionSecurity.ts'
 
 const FRAME_CHANNEL = 'swarmdeck:frame'

@@ -2,9 +2,9 @@
 // interrupted.
 import { app, Menu, powerMonitor } from 'electron'
 import type { App } from '../app.ts'
-import type { AppStatus } from '../core/jobs/appStatus.ts'
-import type { Log } from '../core/deps.ts'
-import { formatWork } from '../core/jobs/runningWork.ts'
+import type { AppStatus } from '#core/jobs/appStatus.ts'
+import type { Log } from '#core/deps.ts'
+import { formatWork } from '#core/jobs/runningWork.ts'
 import type { AppWindow } from './appWindow.ts'
 import { showMessage } from './dialogs.ts'
 import type { StatusTray } from './tray.ts'

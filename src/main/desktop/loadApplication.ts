@@ -1,20 +1,20 @@
 // Collects the desktop's dependencies, and loads the backend while the last cluster connects.
 import { homedir } from 'node:os'
 import { app, net, safeStorage } from 'electron'
-import { loadWhileConnecting, openCoreBase } from '../core/coreBase.ts'
-import type { AppDeps } from '../core/deps.ts'
-import { osUser } from '../core/platform/osUser.ts'
-import { loginShellEnvironment } from '../core/platform/loginShell.ts'
-import { keychainSecrets } from '../core/store/keychain.ts'
-import { version } from '../core/version.ts'
+import { loadWhileConnecting, openCoreBase } from '#core/coreBase.ts'
+import type { AppDeps } from '#core/deps.ts'
+import { osUser } from '#core/platform/osUser.ts'
+import { loginShellEnvironment } from '#core/platform/loginShell.ts'
+import { keychainSecrets } from '#core/store/keychain.ts'
+import { version } from '#core/version.ts'
 import type { DesktopApplication } from './application.ts'
 import { systemFetch } from './systemFetch.ts'
 
 /** Each is a bundle already. A feature as a part would split the bundles that `ps` loads, and slow it down. */
 const PARTS = [
-  () => import('../../shared/actions/index.ts'),
-  () => import('../../shared/contract/index.ts'),
-  () => import('../core/core.ts'),
+  () => import('#shared/actions/index.ts'),
+  () => import('#shared/contract/index.ts'),
+  () => import('#core/core.ts'),
   () => import('../readerApp.ts'),
   () => import('../app.ts'),
   () => import('./application.ts'),

@@ -2,8 +2,8 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import type { App } from 'electron'
-import { AppError } from '../../shared/errors.ts'
-import type { SystemInfo } from '../core/platform/dataDir.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SystemInfo } from '#core/platform/dataDir.ts'
 
 export interface LoginItem {
   isEnabled(): boolean

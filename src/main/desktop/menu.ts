@@ -1,6 +1,6 @@
 // The application menu and the context menu, as plain templates.
 import type { ContextMenuParams, MenuItemConstructorOptions as MenuItem } from 'electron'
-import type { DesktopEvent } from '../../shared/contract/desktop.ts'
+import type { DesktopEvent } from '#shared/contract/desktop.ts'
 
 type PageCommand = Extract<DesktopEvent, { kind: 'menu' }>['command']
 

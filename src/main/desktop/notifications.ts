@@ -1,6 +1,6 @@
 // System notifications for alerts.
 import { app, BrowserWindow, Notification } from 'electron'
-import type { Log } from '../core/deps.ts'
+import type { Log } from '#core/deps.ts'
 import { getNotificationHint } from './notificationHint.ts'
 import type { Windows } from './windows.ts'
 

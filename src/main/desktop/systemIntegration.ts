@@ -1,13 +1,13 @@
 // Integrates with the operating system: updates the tray and badge, shows notifications, and handles sleep.
 import { app, powerMonitor, powerSaveBlocker } from 'electron'
-import type { Log } from '../core/deps.ts'
+import type { Log } from '#core/deps.ts'
 import type { DesktopApplication } from './application.ts'
 import { countProblems, summarizeHealth } from './trayHealth.ts'
 import { countBadge } from './icons.ts'
 import { createNotifier } from './notifications.ts'
 import type { StatusTray } from './tray.ts'
 import type { Windows } from './windows.ts'
-import { formatProblemCount } from '../../shared/state/problem.ts'
+import { formatProblemCount } from '#shared/state/problem.ts'
 
 interface BackgroundDeps {
   readonly application: DesktopApplication

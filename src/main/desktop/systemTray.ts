@@ -8,7 +8,7 @@ import { connect } from 'node:net'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { abortAfter } from '../../shared/util/withTimeout.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 
 const TIMEOUT_MS = 2000
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { AppError } from '../../shared/errors.ts'
-import type { ConnectionSummary } from '../../shared/state/cluster.ts'
-import type { LinkState } from '../../shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ConnectionSummary } from '#shared/state/cluster.ts'
+import type { LinkState } from '#shared/model/connection.ts'
 import { countProblems, summarizeHealth } from './trayHealth.ts'
 
 const since = '2026-01-01T10:00:00.000Z'

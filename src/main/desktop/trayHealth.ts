@@ -1,12 +1,12 @@
 // Summarizes the health of all clusters for the tray.
-import type { ConnectionSummary } from '../../shared/state/cluster.ts'
-import type { Connection } from '../../shared/model/connection.ts'
+import type { ConnectionSummary } from '#shared/state/cluster.ts'
+import type { Connection } from '#shared/model/connection.ts'
 import {
   getProblemCount,
   getClusterStatus,
   isOffline,
   type ConnectionStatus,
-} from '../../shared/state/connectionStatus.ts'
+} from '#shared/state/connectionStatus.ts'
 
 /**
  * Worst first. `unknown` counts as worse than `healthy`, so one cluster in an unknown state keeps the icon

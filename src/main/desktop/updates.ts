@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { app, type BrowserWindow } from 'electron'
-import { abortAfter } from '../../shared/util/withTimeout.ts'
-import { version } from '../core/version.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import { version } from '#core/version.ts'
 import { openInBrowser, showMessage } from './dialogs.ts'
 import { systemFetch } from './systemFetch.ts'
-import { compareVersions } from '../../shared/util/compareVersions.ts'
+import { compareVersions } from '#shared/util/compareVersions.ts'
 
 const TIMEOUT_MS = 15_000
 const MAX_REDIRECTS = 3

@@ -2,7 +2,7 @@
 import { EventEmitter } from 'node:events'
 import { ipcMain, protocol, session, shell } from 'electron'
 import { afterEach, expect, it, vi, type Mock } from 'vitest'
-import { stub } from '../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import { openInBrowser } from './dialogs.ts'
 import { acceptIpcTransports } from './ipcTransport.ts'
 import { configureSession, restrictNavigation, SECURE_PREFERENCES } from './sessionSecurity.ts'

@@ -2,7 +2,7 @@
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { nativeThemeSource } from '../../shared/contract/desktop.ts'
+import { nativeThemeSource } from '#shared/contract/desktop.ts'
 
 interface Size {
   readonly width: number

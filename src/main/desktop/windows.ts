@@ -1,8 +1,8 @@
 // Creates windows and tracks which window was focused last.
 import { join } from 'node:path'
 import { BrowserWindow, Menu, nativeTheme, screen, type BrowserWindowConstructorOptions } from 'electron'
-import type { DesktopEvent } from '../../shared/contract/desktop.ts'
-import type { Log } from '../core/deps.ts'
+import type { DesktopEvent } from '#shared/contract/desktop.ts'
+import type { Log } from '#core/deps.ts'
 import { AppWindow } from './appWindow.ts'
 import { openInBrowser } from './dialogs.ts'
 import { contextMenuTemplate } from './menu.ts'

@@ -2,7 +2,7 @@
 // that table, which prevents path traversal.
 import { readdirSync, readFileSync } from 'node:fs'
 import { extname, join } from 'node:path'
-import { relativePosixPath } from '../core/platform/paths.ts'
+import { relativePosixPath } from '#core/platform/paths.ts'
 
 export interface Asset {
   readonly body: Buffer

@@ -1,10 +1,10 @@
 // Prometheus gauges for rules, alerts and backups. They are read from Swarmdeck's database, so they are available
 // even if a cluster is down.
-import type { Client } from '../../shared/contract/index.ts'
-import type { Alert } from '../../shared/state/alert.ts'
-import type { AutomationState } from '../../shared/state/automation.ts'
-import type { NewestBackup } from '../../shared/storage/backupOverview.ts'
-import { firstOf } from '../../shared/util/streams.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { Alert } from '#shared/state/alert.ts'
+import type { AutomationState } from '#shared/state/automation.ts'
+import type { NewestBackup } from '#shared/storage/backupOverview.ts'
+import { firstOf } from '#shared/util/streams.ts'
 
 export type Sample = readonly [labels: Readonly<Record<string, string>>, value: number]
 

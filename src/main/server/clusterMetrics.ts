@@ -1,8 +1,8 @@
 // The current metrics of a cluster, for both REST and Prometheus.
 import { z } from 'zod'
-import type { Client } from '../../shared/contract/index.ts'
-import type { SwarmNode } from '../../shared/model/swarm/node.ts'
-import type { Service } from '../../shared/model/swarm/service.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 
 /** Metrics with the names of their nodes and services. A value is null if it could not be measured. */
 export const namedMetrics = z.object({

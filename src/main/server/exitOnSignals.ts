@@ -2,9 +2,9 @@
 // before exiting.
 import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
-import { SHUTDOWN_TIMEOUT_MS, type Log } from '../core/deps.ts'
-import { stopWatchingParent } from '../core/platform/endWithParent.mjs'
-import { formatWork, type RunningWork } from '../core/jobs/runningWork.ts'
+import { SHUTDOWN_TIMEOUT_MS, type Log } from '#core/deps.ts'
+import { stopWatchingParent } from '#core/platform/endWithParent.mjs'
+import { formatWork, type RunningWork } from '#core/jobs/runningWork.ts'
 
 interface ShutdownDeps {
   readonly app: {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import type { ClusterHealth, ClusterStatistics } from '../../shared/state/cluster.ts'
-import type { NetworkTest } from '../../shared/model/setup/networkTest.ts'
-import { sampleNode, sampleService } from '../../testing/state/samples.ts'
-import { runToCompletion } from '../../testing/runToCompletion.ts'
+import type { ClusterHealth, ClusterStatistics } from '#shared/state/cluster.ts'
+import type { NetworkTest } from '#shared/model/setup/networkTest.ts'
+import { sampleNode, sampleService } from '#testing/state/samples.ts'
+import { runToCompletion } from '#testing/runToCompletion.ts'
 import { formatPrometheus } from './prometheus.ts'
 import type { NamedMetrics } from './clusterMetrics.ts'
 

@@ -1,16 +1,12 @@
 // GET /metrics: health, statistics and resource usage of the saved connections, in Prometheus text format 0.0.4.
-import type { Client } from '../../shared/contract/index.ts'
-import type { ClusterHealth, ClusterStatistics } from '../../shared/state/cluster.ts'
-import {
-  countDirections,
-  CONFIRM_AFTER_TESTS,
-  type NetworkTest,
-} from '../../shared/model/setup/networkTest.ts'
-import { availability, nodeState, type SwarmNode } from '../../shared/model/swarm/node.ts'
-import type { MountedShare } from '../../shared/model/data/networkShare.ts'
-import type { MonitoredSite } from '../../shared/model/apps/site.ts'
-import { withTimeout } from '../../shared/util/withTimeout.ts'
-import { runInSlices, type SliceableWork } from '../core/jobs/runInSlices.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { ClusterHealth, ClusterStatistics } from '#shared/state/cluster.ts'
+import { countDirections, CONFIRM_AFTER_TESTS, type NetworkTest } from '#shared/model/setup/networkTest.ts'
+import { availability, nodeState, type SwarmNode } from '#shared/model/swarm/node.ts'
+import type { MountedShare } from '#shared/model/data/networkShare.ts'
+import type { MonitoredSite } from '#shared/model/apps/site.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { runInSlices, type SliceableWork } from '#core/jobs/runInSlices.ts'
 import { selectClusters } from '../features/metrics/index.ts'
 import {
   AUTOMATION_GAUGES,

@@ -2,21 +2,21 @@
 import { createNetworkTestStore } from '../features/nodes/network/networkTestStore.ts'
 import { NetworkMonitor } from '../features/nodes/network/networkMonitor.ts'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { AppError } from '../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { Activity } from '../features/activity/activity.ts'
 import { createActivityStore } from '../features/activity/activityStore.ts'
-import { ClusterFeed } from '../core/state/clusterFeed.ts'
-import { bodiesByPath, fakeEngine, type FakeEngine } from '../../testing/engine/fakeEngine.ts'
-import { FakeConnection } from '../../testing/state/fakeConnection.ts'
-import info from '../../testing/data/engine/info.json' with { type: 'json' }
-import networks from '../../testing/data/engine/networks.json' with { type: 'json' }
-import nodes from '../../testing/data/engine/nodes.json' with { type: 'json' }
-import services from '../../testing/data/engine/services.json' with { type: 'json' }
-import swarm from '../../testing/data/engine/swarm.json' with { type: 'json' }
-import tasks from '../../testing/data/engine/tasks.json' with { type: 'json' }
-import { fakeNodeConnections } from '../../testing/docker/fakeNodeConnections.ts'
-import { openMemoryDatabase } from '../core/store/database.ts'
-import type { ClusterReader } from '../core/state/clusterReader.ts'
+import { ClusterFeed } from '#core/state/clusterFeed.ts'
+import { bodiesByPath, fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { FakeConnection } from '#testing/state/fakeConnection.ts'
+import info from '#testing/data/engine/info.json' with { type: 'json' }
+import networks from '#testing/data/engine/networks.json' with { type: 'json' }
+import nodes from '#testing/data/engine/nodes.json' with { type: 'json' }
+import services from '#testing/data/engine/services.json' with { type: 'json' }
+import swarm from '#testing/data/engine/swarm.json' with { type: 'json' }
+import tasks from '#testing/data/engine/tasks.json' with { type: 'json' }
+import { fakeNodeConnections } from '#testing/docker/fakeNodeConnections.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
+import type { ClusterReader } from '#core/state/clusterReader.ts'
 import { clusterHandlers } from '../features/activity/handlers.ts'
 import { logsHandlers } from '../features/logs/handlers.ts'
 import { nodesHandlers } from '../features/nodes/handlers.ts'

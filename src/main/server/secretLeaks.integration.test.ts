@@ -6,11 +6,11 @@ import { json } from 'node:stream/consumers'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { z } from 'zod'
-import { action } from '../../shared/actions/index.ts'
-import type { Contract, Method } from '../../shared/contract/defineMethod.ts'
-import { contract, type Client } from '../../shared/contract/index.ts'
-import { AppError, type ErrorCode } from '../../shared/errors.ts'
-import { getActionInputs } from '../../testing/access/actionInputs.ts'
+import { action } from '#shared/actions/index.ts'
+import type { Contract, Method } from '#shared/contract/defineMethod.ts'
+import { contract, type Client } from '#shared/contract/index.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
+import { getActionInputs } from '#testing/access/actionInputs.ts'
 import {
   blockOtherServers,
   findTarget,
@@ -20,9 +20,9 @@ import {
   startMarkedApp,
   type MarkedApp,
   type Target,
-} from '../../testing/access/markedApp.ts'
-import { getMethodInputs, NIGHTLY, type Inputs } from '../../testing/access/methodInputs.ts'
-import { owners } from '../core/store/secrets.ts'
+} from '#testing/access/markedApp.ts'
+import { getMethodInputs, NIGHTLY, type Inputs } from '#testing/access/methodInputs.ts'
+import { owners } from '#core/store/secrets.ts'
 
 /** The markers that each caller may see. */
 const VISIBLE_MARKERS: Readonly<Record<string, readonly string[]>> = {

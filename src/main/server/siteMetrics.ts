@@ -1,5 +1,5 @@
 // Prometheus gauges for the websites that Swarmdeck monitors.
-import type { MonitoredSite } from '../../shared/model/apps/site.ts'
+import type { MonitoredSite } from '#shared/model/apps/site.ts'
 import type { Sample } from './automationMetrics.ts'
 
 /** Defines a gauge with a sample per site. A site is included only if it is confirmed to be up or down. */

@@ -1,5 +1,5 @@
 // Loads the browser host's startup token, and decides whether it may be printed.
-import { readPrivateFile } from '../core/platform/privateFile.ts'
+import { readPrivateFile } from '#core/platform/privateFile.ts'
 import { generateToken, tokenPattern } from '../features/accessTokens/index.ts'
 import type { HeadlessOptions } from './serveOptions.ts'
 

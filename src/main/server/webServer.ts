@@ -2,13 +2,13 @@
 // and, except for pages, a token. Git webhooks are verified by their signature instead.
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { hostname } from 'node:os'
-import { contract, type Handlers } from '../../shared/contract/index.ts'
-import { AppError } from '../../shared/errors.ts'
-import { asAppError } from '../../shared/rpc/dispatch.ts'
-import { localClient } from '../../shared/rpc/localClient.ts'
-import { serve } from '../../shared/rpc/server.ts'
+import { contract, type Handlers } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { asAppError } from '#shared/rpc/dispatch.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { serve } from '#shared/rpc/server.ts'
 import type { ReceiveWebhook } from '../features/apps/index.ts'
-import type { Log } from '../core/deps.ts'
+import type { Log } from '#core/deps.ts'
 import type { Assets } from './assets.ts'
 import { scrape } from './prometheus.ts'
 import { isHostAllowed, isLoopback, isOriginAllowed } from './originChecks.ts'
@@ -22,7 +22,7 @@ import {
 } from '../features/accessTokens/index.ts'
 import { handleWebhook, parseWebhookPath } from './webhookRoute.ts'
 import { acceptWebSocketTransports, rejectUpgrade } from './webSocketTransport.ts'
-import { readDesktopUser } from '../core/platform/desktopUser.ts'
+import { readDesktopUser } from '#core/platform/desktopUser.ts'
 
 export interface WebHostOptions {
   readonly handlers: Handlers

@@ -3,9 +3,9 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { WebSocketServer } from 'ws'
-import { MAX_CLIENT_FRAME_LENGTH } from '../../shared/rpc/frames.ts'
-import type { RpcTransport } from '../../shared/rpc/transport.ts'
-import { createSocketTransport } from '../core/platform/socketTransport.ts'
+import { MAX_CLIENT_FRAME_LENGTH } from '#shared/rpc/frames.ts'
+import type { RpcTransport } from '#shared/rpc/transport.ts'
+import { createSocketTransport } from '#core/platform/socketTransport.ts'
 
 const protocol = 'swarmdeck'
 const tokenPrefix = 'swarmdeck.token.'

@@ -2,7 +2,7 @@
 // a reverse proxy can expose just this path. This is safe because requests are signed and never change the
 // cluster directly.
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { AppError } from '../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { sendData, sendError } from './rest/response.ts'
 import { readBytes } from './rest/request.ts'
 import type { ReceiveWebhook } from '../features/apps/index.ts'

@@ -1,7 +1,7 @@
 import { QueryClientProvider } from '@tanstack/react-query'
 import { createContext, useContext, type ReactNode } from 'react'
-import type { Client } from '../../shared/contract/index.ts'
-import { AppError } from '../../shared/errors.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
 import type { LiveApi } from './liveApi.ts'
 
 const ApiContext = createContext<LiveApi | null>(null)

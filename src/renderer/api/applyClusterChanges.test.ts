@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import type { ClusterChange } from '../../shared/state/cluster.ts'
-import type { Task } from '../../shared/model/swarm/task.ts'
+import type { ClusterChange } from '#shared/state/cluster.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import { allTasks, applyClusterChanges, emptySnapshot } from './applyClusterChanges.ts'
-import { change, node, service, task } from '../../testing/renderer/apiFixtures.ts'
+import { change, node, service, task } from '#testing/renderer/apiFixtures.ts'
 
 const apply = (...changes: ClusterChange[]) => applyClusterChanges(emptySnapshot, changes)
 

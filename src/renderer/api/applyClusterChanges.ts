@@ -1,13 +1,13 @@
 // Applies the changes from the cluster stream to an immutable snapshot of the cluster. An update is ignored
 // if its version is older than that of the stored object.
-import { byName } from '../../shared/text/naturalSort.ts'
-import type { AppErrorData } from '../../shared/errors.ts'
-import type { ClusterChange, ClusterHealth, ClusterInfo } from '../../shared/state/cluster.ts'
-import type { LinkState } from '../../shared/model/connection.ts'
-import type { Network } from '../../shared/model/swarm/network.ts'
-import type { SwarmNode } from '../../shared/model/swarm/node.ts'
-import type { Service } from '../../shared/model/swarm/service.ts'
-import type { Task } from '../../shared/model/swarm/task.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { ClusterChange, ClusterHealth, ClusterInfo } from '#shared/state/cluster.ts'
+import type { LinkState } from '#shared/model/connection.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 
 /** A cluster's objects, as lists for tables and as maps for lookups. */
 export interface ClusterObjects {

@@ -1,6 +1,6 @@
 // Invalidates TanStack Query results when the live cluster state changes.
 import type { QueryClient } from '@tanstack/react-query'
-import type { ClusterChange } from '../../shared/state/cluster.ts'
+import type { ClusterChange } from '#shared/state/cluster.ts'
 import { keys } from './queries.ts'
 
 /** Invalidates the affected queries. Active queries refetch immediately, and others when they are next used. */

@@ -1,11 +1,11 @@
 // @vitest-environment jsdom
 import { afterEach, beforeAll, expect, it, vi } from 'vitest'
-import { contract, type Handlers } from '../../shared/contract/index.ts'
-import { AppError } from '../../shared/errors.ts'
-import { createMemoryTransportPair } from '../../testing/shared/memoryTransport.ts'
-import { startFastClock } from '../../testing/fastClock.ts'
-import { serve } from '../../shared/rpc/server.ts'
-import type { RpcTransport } from '../../shared/rpc/transport.ts'
+import { contract, type Handlers } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { createMemoryTransportPair } from '#testing/shared/memoryTransport.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { serve } from '#shared/rpc/server.ts'
+import type { RpcTransport } from '#shared/rpc/transport.ts'
 import { connectApi, type ConnectedApi } from './client.ts'
 import { takeToken } from './token.ts'
 

@@ -1,10 +1,10 @@
 // The renderer's typed RPC client. If the connection drops, pending requests fail with `rpc.disconnected`.
 // Later requests are sent after the client reconnects.
-import { contract, type Client } from '../../shared/contract/index.ts'
-import type { Method, Stream } from '../../shared/contract/defineMethod.ts'
-import { desktopContract } from '../../shared/contract/desktop.ts'
-import { AppError } from '../../shared/errors.ts'
-import { buildTypedClient } from '../../shared/rpc/dispatch.ts'
+import { contract, type Client } from '#shared/contract/index.ts'
+import type { Method, Stream } from '#shared/contract/defineMethod.ts'
+import { desktopContract } from '#shared/contract/desktop.ts'
+import { AppError } from '#shared/errors.ts'
+import { buildTypedClient } from '#shared/rpc/dispatch.ts'
 import type { DesktopClient } from './desktop.ts'
 import { createReconnectingTransport, type ReconnectingTransport } from './reconnectingTransport.ts'
 import type { LiveValue } from './liveValue.ts'

@@ -18,7 +18,7 @@ import {
   type TablerIcon,
 } from '@tabler/icons-react'
 import { matchPath } from 'react-router'
-import { safeDecode } from '../../shared/text/strings.ts'
+import { safeDecode } from '#shared/text/strings.ts'
 
 export interface ClusterPage {
   /** The same pattern as in `routes.tsx`. */

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { AppError } from '../../shared/errors.ts'
-import type { ClusterChange } from '../../shared/state/cluster.ts'
-import type { LinkState } from '../../shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ClusterChange } from '#shared/state/cluster.ts'
+import type { LinkState } from '#shared/model/connection.ts'
 import { createClusterStore } from './clusterStore.ts'
-import { change, connection, node } from '../../testing/renderer/apiFixtures.ts'
+import { change, connection, node } from '#testing/renderer/apiFixtures.ts'
 import { liveValue } from './liveValue.ts'
 import type { TransportStatus } from './transportStatus.ts'
 

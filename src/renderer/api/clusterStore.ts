@@ -1,8 +1,8 @@
 // Holds the live state of one cluster. The store subscribes to `cluster.watch` while it is in use. It
 // stays subscribed for a while afterward, so that switching between clusters does not reload everything.
-import type { AppErrorData } from '../../shared/errors.ts'
-import type { ClusterChange } from '../../shared/state/cluster.ts'
-import type { Connection, LinkState } from '../../shared/model/connection.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { ClusterChange } from '#shared/state/cluster.ts'
+import type { Connection, LinkState } from '#shared/model/connection.ts'
 import {
   applyClusterChanges,
   emptySnapshot,

@@ -1,7 +1,7 @@
 // The client for desktop-only features.
 import { createContext, useContext } from 'react'
-import type { DesktopContract } from '../../shared/contract/desktop.ts'
-import type { Client } from '../../shared/contract/index.ts'
+import type { DesktopContract } from '#shared/contract/desktop.ts'
+import type { Client } from '#shared/contract/index.ts'
 import type { LiveValue } from './liveValue.ts'
 import type { TransportStatus } from './transportStatus.ts'
 

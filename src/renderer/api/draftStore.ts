@@ -1,9 +1,9 @@
 // Holds unsaved form input and sends it to the backend, which stores it like a password. A draft must never be
 // written to the browser's storage.
-import type { DraftId, StoredDraft } from '../../shared/contract/drafts.ts'
-import type { Client } from '../../shared/contract/index.ts'
-import type { AppErrorData } from '../../shared/errors.ts'
-import type { Operation } from '../../shared/state/operation.ts'
+import type { DraftId, StoredDraft } from '#shared/contract/drafts.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
 import { errorData } from './keepStreamOpen.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
 import type { TransportStatus } from './transportStatus.ts'

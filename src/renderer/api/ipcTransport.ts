@@ -1,5 +1,5 @@
 // The desktop app's RPC transport, built on the functions that the preload script exposes.
-import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
+import { TransportListeners, type RpcTransport } from '#shared/rpc/transport.ts'
 
 /**
  * The functions that the preload script exposes on `window`. `session` is a random ID that identifies one

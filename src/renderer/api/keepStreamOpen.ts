@@ -1,9 +1,9 @@
 // Keeps an RPC stream open, reopening it with backoff after a disconnect or an error.
-import { AppError, type AppErrorData } from '../../shared/errors.ts'
+import { AppError, type AppErrorData } from '#shared/errors.ts'
 import type { LiveValue } from './liveValue.ts'
 import type { TransportStatus } from './transportStatus.ts'
-import { pause } from '../../shared/util/pause.ts'
-import { errorMessage } from '../../shared/util/errorMessage.ts'
+import { pause } from '#shared/util/pause.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 
 export interface FollowOptions<T> {
   readonly open: (signal: AbortSignal) => AsyncIterable<T>

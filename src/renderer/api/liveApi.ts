@@ -1,12 +1,12 @@
 // Holds the state that all pages share: the RPC client and its status, the saved connections, the operations,
 // and one store per cluster.
 import { QueryClient } from '@tanstack/react-query'
-import type { Client } from '../../shared/contract/index.ts'
-import { AppError, type AppErrorData } from '../../shared/errors.ts'
-import type { Operation } from '../../shared/state/operation.ts'
-import type { ConnectionSummary } from '../../shared/state/cluster.ts'
-import type { Connection } from '../../shared/model/connection.ts'
-import type { TaskScope } from '../../shared/model/metrics.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { AppError, type AppErrorData } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { ConnectionSummary } from '#shared/state/cluster.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import type { TaskScope } from '#shared/model/metrics.ts'
 import { mergeOperations } from './mergeOperations.ts'
 import { syncCache } from './cacheSync.ts'
 import { createClusterStore, type ClusterStore } from './clusterStore.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { mergeOperations } from './mergeOperations.ts'
-import { operation } from '../../testing/renderer/apiFixtures.ts'
+import { operation } from '#testing/renderer/apiFixtures.ts'
 
 const a = operation({ id: 'a', startedAt: '2026-01-01T10:00:00.000Z' })
 const b = operation({ id: 'b', startedAt: '2026-01-01T11:00:00.000Z' })

@@ -1,5 +1,5 @@
 // Applies the changes from `actions.watch` to the list of operations.
-import type { Operation } from '../../shared/state/operation.ts'
+import type { Operation } from '#shared/state/operation.ts'
 
 export interface OperationsChange {
   readonly reset: boolean

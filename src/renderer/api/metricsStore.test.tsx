@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { sampleMetrics, sampleNodeMetrics } from '../../testing/shared/metricsSamples.ts'
-import type { ClusterMetrics } from '../../shared/model/metrics.ts'
+import { sampleMetrics, sampleNodeMetrics } from '#testing/shared/metricsSamples.ts'
+import type { ClusterMetrics } from '#shared/model/metrics.ts'
 import { createMetricsStore, noMetrics, withSample } from './metricsStore.ts'
 import { liveValue } from './liveValue.ts'
 import type { TransportStatus } from './transportStatus.ts'

@@ -1,6 +1,6 @@
 // The metrics of one cluster. All subscribers share one stream, which is open only while needed.
-import type { AppErrorData } from '../../shared/errors.ts'
-import type { ClusterMetrics, NodeMetrics, ServiceMetrics, TaskMetrics } from '../../shared/model/metrics.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { ClusterMetrics, NodeMetrics, ServiceMetrics, TaskMetrics } from '#shared/model/metrics.ts'
 import { keepStreamOpenWhileVisible } from './keepStreamOpen.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
 import type { TransportStatus } from './transportStatus.ts'

@@ -1,7 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { contract } from '../../shared/contract/index.ts'
-import { buildTypedClient } from '../../shared/rpc/dispatch.ts'
-import { connection } from '../../testing/renderer/apiFixtures.ts'
+import { contract } from '#shared/contract/index.ts'
+import { buildTypedClient } from '#shared/rpc/dispatch.ts'
+import { connection } from '#testing/renderer/apiFixtures.ts'
 import { protectSharedSettings } from './protectSharedSettings.ts'
 
 afterEach(() => void (location.hash = ''))

@@ -1,9 +1,9 @@
 // The demo's pages show settings that all clusters share, such as alert rules. They must not change them, or
 // contact a Git server. These requests name no cluster, so only the window knows that they come from the demo.
-import type { Client } from '../../shared/contract/index.ts'
-import { AppError } from '../../shared/errors.ts'
-import { DEMO_IS_OFFLINE } from '../../shared/swarm/demoNode.ts'
-import { cleanTypedPath, isAbsoluteLocalPath } from '../../shared/text/localPath.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { DEMO_IS_OFFLINE } from '#shared/swarm/demoNode.ts'
+import { cleanTypedPath, isAbsoluteLocalPath } from '#shared/text/localPath.ts'
 import type { SavedConnection } from './liveApi.ts'
 
 export const DEMO_SHARED_SETTING = 'The demo cannot change settings that apply to your real clusters'

@@ -1,10 +1,10 @@
 // Defines the TanStack Query options for data that is fetched on request. For streamed data, see clusterHooks.ts.
 // The keys of cluster queries include the connection ID, so that clusters never share cached data.
 import { queryOptions } from '@tanstack/react-query'
-import type { Client } from '../../shared/contract/index.ts'
-import { alertRule } from '../../shared/state/alert.ts'
-import { loadTrigger } from '../../shared/state/automation.ts'
-import type { MetricsRange, MetricsSubject } from '../../shared/model/metrics.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { alertRule } from '#shared/state/alert.ts'
+import { loadTrigger } from '#shared/state/automation.ts'
+import type { MetricsRange, MetricsSubject } from '#shared/model/metrics.ts'
 
 export const keys = {
   app: ['app'] as const,

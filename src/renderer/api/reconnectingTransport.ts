@@ -1,7 +1,7 @@
 // Keeps a transport to the backend open for the lifetime of the page, and reports its status.
-import { AppError } from '../../shared/errors.ts'
-import { openChannel, type Channel } from '../../shared/rpc/client.ts'
-import { abortable } from '../../shared/rpc/flowControl.ts'
+import { AppError } from '#shared/errors.ts'
+import { openChannel, type Channel } from '#shared/rpc/client.ts'
+import { abortable } from '#shared/rpc/flowControl.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
 import type { TransportOpener } from './transport.ts'
 import type { TransportStatus } from './transportStatus.ts'

@@ -1,6 +1,6 @@
 // Selects the transport: IPC in the desktop app, and otherwise a WebSocket with the access token.
-import { AppError } from '../../shared/errors.ts'
-import type { RpcTransport } from '../../shared/rpc/transport.ts'
+import { AppError } from '#shared/errors.ts'
+import type { RpcTransport } from '#shared/rpc/transport.ts'
 import { openIpcTransport } from './ipcTransport.ts'
 import { takeToken } from './token.ts'
 import { openWebSocketTransport } from './webSocketTransport.ts'

@@ -1,5 +1,5 @@
 // The status of the renderer's connection to the backend.
-import type { AppErrorData } from '../../shared/errors.ts'
+import type { AppErrorData } from '#shared/errors.ts'
 
 export type TransportStatus =
   /** The initial connection is in progress. */

@@ -1,5 +1,5 @@
 import { useCallback, useContext } from 'react'
-import { NO_HOST, type ClusterHost } from '../../shared/state/clusterHost.ts'
+import { NO_HOST, type ClusterHost } from '#shared/state/clusterHost.ts'
 import { useApi } from './ApiProvider.tsx'
 import { ClusterContext } from './clusterHooks.ts'
 import { useLatestStreamItem } from './useLatestStreamItem.ts'

@@ -1,6 +1,6 @@
 // Returns the latest item of an RPC stream, which stays open while the component is mounted.
 import { useEffect, useState } from 'react'
-import type { AppErrorData } from '../../shared/errors.ts'
+import type { AppErrorData } from '#shared/errors.ts'
 import { useApi } from './ApiProvider.tsx'
 import { keepStreamOpen } from './keepStreamOpen.ts'
 

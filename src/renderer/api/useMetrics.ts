@@ -1,7 +1,7 @@
 // Hooks for the current cluster's metrics. Components that request metrics for the same tasks share one
 // stream.
 import { useApi } from './ApiProvider.tsx'
-import type { TaskScope } from '../../shared/model/metrics.ts'
+import type { TaskScope } from '#shared/model/metrics.ts'
 import { useConnectionId, useLiveValue } from './clusterHooks.ts'
 import type { LiveMetrics, MetricsStore } from './metricsStore.ts'
 

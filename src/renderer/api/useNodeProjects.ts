@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query'
-import type { NodeProject } from '../../shared/contract/standalone.ts'
+import type { NodeProject } from '#shared/contract/standalone.ts'
 import { useClient } from './ApiProvider.tsx'
 import { useOperations } from './clusterHooks.ts'
 import { keys } from './queries.ts'

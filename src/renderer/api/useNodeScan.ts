@@ -1,14 +1,14 @@
 // Collects data from every node. A scan runs when the component mounts, at an interval, and after any
 // action that changes the data.
 import { useEffect, useState } from 'react'
-import type { AppErrorData } from '../../shared/errors.ts'
-import type { Client } from '../../shared/contract/index.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { Client } from '#shared/contract/index.ts'
 import { useApi, useClient } from './ApiProvider.tsx'
 import { useOperations } from './clusterHooks.ts'
 import { errorData, waitForTransport } from './keepStreamOpen.ts'
 import type { LiveValue } from './liveValue.ts'
 import type { TransportStatus } from './transportStatus.ts'
-import { pause } from '../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 
 export interface NodeScan<T> {
   /** The last complete result, or a partial result during the first scan. Null until the first response. */

@@ -1,8 +1,8 @@
 // An access token can be limited to certain stacks. This module returns those stacks and the pages that the
 // token can open.
 import { matchPath } from 'react-router'
-import type { Connection } from '../../shared/model/connection.ts'
-import { allStacksRequiredMessage } from '../../shared/access/stackScope.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import { allStacksRequiredMessage } from '#shared/access/stackScope.ts'
 import { useConnections } from './clusterHooks.ts'
 import { matchClusterPage } from './clusterPages.ts'
 

@@ -2,9 +2,9 @@
 // operation starts or finishes.
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
-import type { AppErrorData } from '../../shared/errors.ts'
-import type { Operation } from '../../shared/state/operation.ts'
-import type { SwarmDetails } from '../../shared/model/swarm/swarm.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { SwarmDetails } from '#shared/model/swarm/swarm.ts'
 import { useClient } from './ApiProvider.tsx'
 import { useOperations } from './clusterHooks.ts'
 import { errorData } from './keepStreamOpen.ts'

@@ -1,7 +1,7 @@
 // The WebSocket transport to the browser host. The token is sent as a subprotocol, because URLs end up in
 // logs.
-import { AppError } from '../../shared/errors.ts'
-import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
+import { AppError } from '#shared/errors.ts'
+import { TransportListeners, type RpcTransport } from '#shared/rpc/transport.ts'
 
 /**
  * Connects to the origin of `page`. Rejects with `rpc.forbidden` for an invalid token, or `rpc.disconnected`

@@ -1,6 +1,6 @@
 // Checks the WCAG contrast of text and borders in both color schemes.
 import { describe, expect, it } from 'vitest'
-import { contrast } from '../../testing/renderer/contrast.ts'
+import { contrast } from '#testing/renderer/contrast.ts'
 import { roles, type Role } from './colorRoles.ts'
 
 type Scheme = 'light' | 'dark'

@@ -1,6 +1,6 @@
 // Shows an image reference with a dimmed registry and a seven-character digest. The tooltip has the full reference.
 import { createContext, useContext } from 'react'
-import { describeBuiltImage, type Release } from '../../shared/compose/builtImages.ts'
+import { describeBuiltImage, type Release } from '#shared/compose/builtImages.ts'
 import { imageParts } from './format.ts'
 import classes from './ImageName.module.css'
 

@@ -1,5 +1,5 @@
 // Shows a raw Docker object as scrollable JSON with a copy button.
-import type { AppErrorData } from '../../shared/errors.ts'
+import type { AppErrorData } from '#shared/errors.ts'
 import { CopyButton } from './CopyButton.tsx'
 import { LoadingRows } from './page/LoadingRows.tsx'
 import { LoadError } from './page/Page.tsx'

@@ -1,5 +1,5 @@
 // Formatters for numbers, times and names.
-import { joinNames } from '../../shared/text/strings.ts'
+import { joinNames } from '#shared/text/strings.ts'
 
 // Intl formatters are reused, because creating one is about 100 times slower than formatting a value.
 const countFormat = new Intl.NumberFormat('en-US')
@@ -102,7 +102,7 @@ export function clusterInitials(name: string): string {
   return letters.toUpperCase()
 }
 
-export { imageParts } from '../../shared/text/imageParts.ts'
+export { imageParts } from '#shared/text/imageParts.ts'
 
 function oneDecimal(value: number, allowed: boolean): string {
   if (!allowed || value >= 10 || Number.isInteger(value)) return formatCount(Math.round(value))

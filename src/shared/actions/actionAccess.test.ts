@@ -1,6 +1,6 @@
 // Tests what each action requires of a token. `tokenPermissions.integration.test.ts` lists the actions that need an admin.
 import { expect, it } from 'vitest'
-import { stub } from '../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import { action, getAffectedResources, getRequiredAccess, type ActionInput } from './index.ts'
 
 const input = {

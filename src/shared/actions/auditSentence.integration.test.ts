@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { getActionInputs } from '../../testing/access/actionInputs.ts'
-import { stub } from '../../testing/stub.ts'
+import { getActionInputs } from '#testing/access/actionInputs.ts'
+import { stub } from '#testing/stub.ts'
 import { action, getActionLabels } from './index.ts'
 import { auditEntry, type AuditEntry } from '../model/audit.ts'
 import { toAuditSentence } from './auditSentence.ts'

@@ -3,7 +3,7 @@ import { appName } from '../actions/apps.ts'
 import { dataVariables, matchesAnyPattern, previewNames } from './appPreviews.ts'
 import { databaseLabel } from '../databases/databaseStateLabels.ts'
 import { domainName } from '../model/apps/proxy.ts'
-import { sampleService } from '../../testing/shared/samples.ts'
+import { sampleService } from '#testing/shared/samples.ts'
 
 const mark = (branch: string, of = 'shop') => ({ of, branch, pullRequest: null, isFork: false })
 

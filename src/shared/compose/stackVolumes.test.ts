@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { stub } from '../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import type { Volume } from '../model/data/volume.ts'
 import { STACK_LABEL } from '../util/dockerLabels.ts'
 import { listStackVolumes } from './stackVolumes.ts'

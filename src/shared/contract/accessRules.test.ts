@@ -1,6 +1,6 @@
 // Tests the access rules that the methods declare. `dispatch.test.ts` tests how they are enforced.
 import { expect, it } from 'vitest'
-import { stub } from '../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import type { Method } from './defineMethod.ts'
 import { contract } from './index.ts'
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { sampleNode } from '../../testing/shared/samples.ts'
+import { sampleNode } from '#testing/shared/samples.ts'
 import { publishedPortUrl } from './publishedPortUrl.ts'
 
 const nodes = [

@@ -1,7 +1,7 @@
 // Tests how calls and streams enforce a method's access rules.
 import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
-import { stub } from '../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import { command, query, stream, type Rules } from '../contract/defineMethod.ts'
 import type { Caller } from '../contract/index.ts'
 import { AppError } from '../errors.ts'

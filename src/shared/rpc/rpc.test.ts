@@ -8,7 +8,7 @@ import { AppError } from '../errors.ts'
 import { createClient } from './client.ts'
 import { callMethod, findMethod } from './dispatch.ts'
 import { encodeFrame, MAX_CLIENT_FRAME_LENGTH } from './frames.ts'
-import { createMemoryTransportPair } from '../../testing/shared/memoryTransport.ts'
+import { createMemoryTransportPair } from '#testing/shared/memoryTransport.ts'
 import { serve } from './server.ts'
 
 const contract = {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { sampleNode, sampleService, sampleTask } from '../../testing/shared/samples.ts'
+import { sampleNode, sampleService, sampleTask } from '#testing/shared/samples.ts'
 import { explainPlacement } from './explainPlacement.ts'
 
 const GIB = 2 ** 30

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { stub } from '../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import type { Problem } from './problem.ts'
 import { summarizeProblem } from './summarizeProblem.ts'
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { sampleService } from '../../testing/shared/samples.ts'
+import { sampleService } from '#testing/shared/samples.ts'
 import type { Service } from '../model/swarm/service.ts'
 import { readExposureFacts } from './serviceExposure.ts'
 import { canUnpin, findUnpinRisk } from './unpin.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { sampleService } from '../../testing/shared/samples.ts'
+import { sampleService } from '#testing/shared/samples.ts'
 import { suggestFreeFolder } from './shareFolder.ts'
 
 it.each([

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { sampleNode } from '../../testing/shared/samples.ts'
+import { sampleNode } from '#testing/shared/samples.ts'
 import { isPinned } from './dataPin.ts'
 import { previousTaskConstraint } from './temporaryPin.ts'
 

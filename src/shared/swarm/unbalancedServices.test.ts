@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { SwarmNode } from '../model/swarm/node.ts'
 import type { Service } from '../model/swarm/service.ts'
-import { sampleNode, sampleService, sampleTask } from '../../testing/shared/samples.ts'
+import { sampleNode, sampleService, sampleTask } from '#testing/shared/samples.ts'
 import type { Task } from '../model/swarm/task.ts'
 import { unevenServices } from './unbalancedServices.ts'
 

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { service } from '../model/swarm/service.ts'
-import { sampleService } from '../../testing/shared/samples.ts'
+import { sampleService } from '#testing/shared/samples.ts'
 import { fastParse } from './fastParse.ts'
 
 it('strips and rejects the same values after a schema is compiled', () => {

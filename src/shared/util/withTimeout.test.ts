@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { collectGarbage } from '../../testing/platform/collectGarbage.ts'
+import { collectGarbage } from '#testing/platform/collectGarbage.ts'
 import { runWithTimeout, waitAtMost, withTimeout } from './withTimeout.ts'
 
 const interrupted = new Error('interrupted')

@@ -1,5 +1,5 @@
 // The input with which `secretLeaks.integration.test.ts` previews each kind of action.
-import type { ActionInput, ActionKind } from '../../shared/actions/index.ts'
+import type { ActionInput, ActionKind } from '#shared/actions/index.ts'
 import { first, IMAGE as image, type MarkedApp, type Target } from './markedApp.ts'
 
 type ActionInputs = { readonly [Kind in ActionKind]: Omit<Extract<ActionInput, { kind: Kind }>, 'kind'> }

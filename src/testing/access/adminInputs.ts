@@ -1,7 +1,7 @@
 // For `auditCoverage.integration.test.ts`: the commands for which `methodInputs.ts` has no input that changes anything.
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
-import { UNTIL_RESOLVED } from '../../shared/state/alert.ts'
+import { UNTIL_RESOLVED } from '#shared/state/alert.ts'
 import { TestRepository } from '../stacks/repositoryFixture.ts'
 import { first, IMAGE, type MarkedApp, type Target } from './markedApp.ts'
 import { NIGHTLY, type MethodInputs } from './methodInputs.ts'

@@ -1,8 +1,8 @@
 // The inputs with which `secretLeaks.integration.test.ts` calls each method. Aim the inputs of a new method at the markers.
 import { pathToFileURL } from 'node:url'
-import type { InputOf, Method } from '../../shared/contract/defineMethod.ts'
-import type { AppContract, Client } from '../../shared/contract/index.ts'
-import type { AlertRule } from '../../shared/state/alert.ts'
+import type { InputOf, Method } from '#shared/contract/defineMethod.ts'
+import type { AppContract, Client } from '#shared/contract/index.ts'
+import type { AlertRule } from '#shared/state/alert.ts'
 import { first, IMAGE, toSource, type MarkedApp, type Target } from './markedApp.ts'
 
 /** `adminOnly` is for methods that need an admin of all clusters. Use a function to create an object first. */

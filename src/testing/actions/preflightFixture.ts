@@ -1,6 +1,6 @@
 // Runs the real preflight without the app, on a given cluster state.
-import type { ActionTools } from '../../main/core/actions/actionTools.ts'
-import type { Proposal } from '../../main/core/actions/proposal.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { Proposal } from '#core/actions/proposal.ts'
 import { assertAccepted, runPreflight, type PreflightContext } from '../../main/features/preflight/index.ts'
 import { sampleState } from '../state/samples.ts'
 

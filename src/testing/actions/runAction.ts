@@ -1,6 +1,6 @@
 // Runs actions without starting Swarmdeck. The test supplies the actions' dependencies, which are called tools.
-import { bindTools } from '../../main/core/actions/defineAction.ts'
-import type { ActionTools } from '../../main/core/actions/actionTools.ts'
+import { bindTools } from '#core/actions/defineAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import { alwaysOnActions } from '../../main/features/alwaysOnHost/actions.ts'
 import { appActions } from '../../main/features/apps/actions.ts'
 import { backupActions } from '../../main/features/backups/actions.ts'

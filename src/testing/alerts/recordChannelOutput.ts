@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buildMessage } from '../../main/features/alerts/alertMessage.ts'
 import { deliverMessage } from '../../main/features/alerts/deliverMessage.ts'
-import type { Alert } from '../../shared/state/alert.ts'
+import type { Alert } from '#shared/state/alert.ts'
 
 const ALERT: Alert = {
   id: 1,

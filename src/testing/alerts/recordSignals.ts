@@ -5,9 +5,9 @@ import { json } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import { z } from 'zod'
 import type { Message } from '../../main/features/alerts/alertMessage.ts'
-import { contract } from '../../shared/contract/index.ts'
-import { localClient } from '../../shared/rpc/localClient.ts'
-import type { Problem } from '../../shared/state/problem.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import type { Problem } from '#shared/state/problem.ts'
 import type { TestApp } from '../appFixture.ts'
 
 /** A problem, or one alert of a message. */

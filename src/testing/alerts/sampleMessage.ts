@@ -1,5 +1,5 @@
 import { buildMessage, type Message } from '../../main/features/alerts/alertMessage.ts'
-import type { Alert } from '../../shared/state/alert.ts'
+import type { Alert } from '#shared/state/alert.ts'
 
 /** A message about critical alerts in the cluster `prod`. */
 export function sampleMessage(texts = ['w1 is down'], maxLength?: number, page = ''): Message {

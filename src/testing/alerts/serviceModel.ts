@@ -1,9 +1,9 @@
 // Runs the tasks of one service as Swarm's orchestrator and agents do, and shows only what Docker's API shows.
 // Times are in seconds. It has no scheduler, and no automatic rollback.
-import { normalizeService } from '../../main/core/state/records/serviceRecord.ts'
-import { normalizeTask } from '../../main/core/state/records/taskRecord.ts'
-import type { Service } from '../../shared/model/swarm/service.ts'
-import type { Task, TaskState } from '../../shared/model/swarm/task.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
+import { normalizeTask } from '#core/state/records/taskRecord.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task, TaskState } from '#shared/model/swarm/task.ts'
 
 export interface ModelSpec {
   readonly isGlobal: boolean

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { SMTPServer, type SMTPServerOptions } from 'smtp-server'
 import { z } from 'zod'
-import type { EndpointOf } from '../../shared/state/channelEndpoint.ts'
+import type { EndpointOf } from '#shared/state/channelEndpoint.ts'
 
 export const emailEndpoint: EndpointOf<'email'> = {
   kind: 'email',

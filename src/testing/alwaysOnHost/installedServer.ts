@@ -2,15 +2,9 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import { onTestFinished } from 'vitest'
-import type { Host } from '../../main/core/hosts/host.ts'
-import {
-  DATA_DIR,
-  INSTALL_DIR,
-  SERVE_OPTIONS,
-  STATE_DIR,
-  UNIT_FILE,
-} from '../../main/core/platform/servicePaths.ts'
-import { AppError } from '../../shared/errors.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { DATA_DIR, INSTALL_DIR, SERVE_OPTIONS, STATE_DIR, UNIT_FILE } from '#core/platform/servicePaths.ts'
+import { AppError } from '#shared/errors.ts'
 import { createSandboxHost } from '../docker/sandboxHost.ts'
 import { startTestHost, token } from '../server/webHostFixture.ts'
 

@@ -1,6 +1,6 @@
-import { runSteps } from '../../main/core/actions/steps.ts'
+import { runSteps } from '#core/actions/steps.ts'
 import type { HostTask } from '../../main/features/alwaysOnHost/install/hostTasks.ts'
-import { lastOf } from '../../shared/util/streams.ts'
+import { lastOf } from '#shared/util/streams.ts'
 
 const withoutCluster = (): never => {
   throw new Error('The task belongs to no cluster.')

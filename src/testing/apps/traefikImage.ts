@@ -10,7 +10,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { proxyDraft } from '../../shared/network/proxyService.ts'
+import { proxyDraft } from '#shared/network/proxyService.ts'
 import { labInput } from '../lab/labMachines.ts'
 import { obtainTraefik } from './traefikBinary.ts'
 

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import { buffer } from 'node:stream/consumers'
-import type { BackupLocation } from '../../shared/model/data/backupDestination.ts'
+import type { BackupLocation } from '#shared/model/data/backupDestination.ts'
 
 interface Version {
   readonly id: string

@@ -1,6 +1,6 @@
 // Builds cluster definitions of the swarm `swarm1`, whose nodes `a` and `b` have their hostname as their ID.
 import type { StoredBackup } from '../../main/features/backups/backupTypes.ts'
-import type { ClusterDefinition, SavedData, SavedService } from '../../shared/state/clusterDefinition.ts'
+import type { ClusterDefinition, SavedData, SavedService } from '#shared/state/clusterDefinition.ts'
 
 export const bind = (Source: string, ReadOnly = false) => ({ Type: 'bind', Source, Target: Source, ReadOnly })
 

@@ -2,8 +2,8 @@
 import { buffer } from 'node:stream/consumers'
 import type { Repository } from '../../main/features/backups/restic/repository.ts'
 import type { BackupStorage } from '../../main/features/backups/storage/storage.ts'
-import { AppError } from '../../shared/errors.ts'
-import { isWithin } from '../../shared/storage/hostPaths.ts'
+import { AppError } from '#shared/errors.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
 
 export class MemoryStorage implements BackupStorage {
   readonly files = new Map<string, { data: Buffer; changedAt: Date }>()

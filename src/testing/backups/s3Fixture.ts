@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { S3mini } from 's3mini'
 import { obtainCondaPackage } from '../../../scripts/lab/condaForge.ts'
 import { isOnPath } from '../../../scripts/lab/debianPackages.ts'
-import type { BackupLocation } from '../../shared/model/data/backupDestination.ts'
+import type { BackupLocation } from '#shared/model/data/backupDestination.ts'
 import { eventually } from '../lab/eventually.ts'
 
 const configuredBinary = process.env['SEAWEEDFS_PATH'] ?? ''

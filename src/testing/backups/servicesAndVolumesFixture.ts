@@ -1,22 +1,22 @@
 // Sample services and volumes of a three-node swarm, in the format that the backup code reads.
-import { databaseStorage } from '../../shared/databases/databaseStorage.ts'
-import { AppError } from '../../shared/errors.ts'
-import type { Service } from '../../shared/model/swarm/service.ts'
-import type { Task } from '../../shared/model/swarm/task.ts'
-import type { NodeVolume } from '../../shared/model/data/volume.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import type { NodeVolume } from '#shared/model/data/volume.ts'
 import { requirementsOf, byId, manager, serviceOf, taskOf } from '../services/swarmFixtures.ts'
 import { groupVolumes } from '../../main/features/storage/volumes/groupVolumes.ts'
 import { groupByVolume, volumeMounts } from '../../main/features/storage/mounts/serviceMounts.ts'
 import type { Inventory } from '../../main/features/backups/create/backupPlan.ts'
 import { parseOtherMounts } from '../../main/features/backups/inventory/readDataInventory.ts'
-import type { HostPathInfo } from '../../shared/storage/classifyMount.ts'
+import type { HostPathInfo } from '#shared/storage/classifyMount.ts'
 import {
   classifyVolumes,
   findHostPath,
   listBindMounts,
 } from '../../main/features/backups/inventory/hostPathData.ts'
 import { hostMounts } from '../../main/features/storage/mounts/hostMounts.ts'
-import { noDataFacts, type DataFacts } from '../../main/core/state/health/dataFacts.ts'
+import { noDataFacts, type DataFacts } from '#core/state/health/dataFacts.ts'
 
 export const NFS_OPTIONS = { type: 'nfs', device: ':/srv', o: 'addr=nas' }
 

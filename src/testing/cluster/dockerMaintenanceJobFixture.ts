@@ -5,13 +5,9 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { eventually } from '../lab/eventually.ts'
-import {
-  guardScript,
-  dockerRestartScript,
-  type Job,
-} from '../../main/core/dockerRestart/dockerRestartScript.ts'
-import { findEngine, processFunctions } from '../../main/core/dockerRestart/inspectScript.ts'
-import { parseJobStatus, statusScript, type JobStatus } from '../../main/core/dockerRestart/workDir.ts'
+import { guardScript, dockerRestartScript, type Job } from '#core/dockerRestart/dockerRestartScript.ts'
+import { findEngine, processFunctions } from '#core/dockerRestart/inspectScript.ts'
+import { parseJobStatus, statusScript, type JobStatus } from '#core/dockerRestart/workDir.ts'
 
 /** The installed shells, for `describe.each`. They differ in signal handling and job control. */
 export const shells = [['sh'], ['bash', '--posix'], ['busybox', 'sh']]

@@ -1,8 +1,8 @@
 // A shell that runs scripts locally as the current user, and can simulate a lost connection.
 import { spawnSync } from 'node:child_process'
-import { AppError } from '../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { fakeHost } from '../docker/fakeHost.ts'
-import type { Shell } from '../../main/core/hosts/host.ts'
+import type { Shell } from '#core/hosts/host.ts'
 
 export interface FlakyShell {
   readonly shell: (signal: AbortSignal) => Promise<Shell>

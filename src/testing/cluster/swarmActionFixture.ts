@@ -1,9 +1,9 @@
 // Runs and previews swarm actions against a fake Docker daemon, on a connection named prod.
 import { onTestFinished } from 'vitest'
-import { action, type ActionInput } from '../../shared/actions/index.ts'
-import { type ActionPreview } from '../../shared/state/operation.ts'
+import { action, type ActionInput } from '#shared/actions/index.ts'
+import { type ActionPreview } from '#shared/state/operation.ts'
 import { sampleState } from '../state/samples.ts'
-import type { AcceptedAction, StepStatus } from '../../main/core/actions/acceptedAction.ts'
+import type { AcceptedAction, StepStatus } from '#core/actions/acceptedAction.ts'
 import { toolsWith, type AllTools } from '../actions/actionDepsFixture.ts'
 import { previewAction, runAction } from '../actions/runAction.ts'
 import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../engine/fakeSwarm.ts'

@@ -6,7 +6,7 @@ import {
   liveNetwork,
   liveService,
   type LiveStack,
-} from '../../main/core/compose/export/deployedObjectSchemas.ts'
+} from '#core/compose/export/deployedObjectSchemas.ts'
 
 export function liveFromRequests(requests: readonly RecordedRequest[], stack: string | null): LiveStack {
   const bodies = (kind: string): { Name: string }[] =>

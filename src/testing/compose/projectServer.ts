@@ -1,6 +1,6 @@
 // Runs sample projects with Compose on a swarm's manager, and converts them with the same calls as the window.
 import { assert, expect } from 'vitest'
-import type { Operation } from '../../shared/state/operation.ts'
+import type { Operation } from '#shared/state/operation.ts'
 import { eventually } from '../lab/eventually.ts'
 import { formatOperation, type LabApp } from '../lab/labApp.ts'
 import { sendProbe, type ProbeTarget, type SampleProject } from './sampleProjects.ts'

@@ -1,6 +1,6 @@
 // Sample projects that only a conversion can reproduce, because they depend on their containers' state, on
 // another project or on the host.
-import { pinnedImage } from '../../shared/imageTags.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
 import { SERVE, STOP, WEB, type SampleProject } from './sampleProjects.ts'
 
 const serve = (text: string): string => `command: [sh, -c, 'echo ${text} >/www/index.html; ${SERVE}']`

@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { parse } from 'yaml'
-import type { AdaptChoices, StackSource } from '../../shared/model/swarm/stack.ts'
-import { loadStack } from '../../main/core/compose/loadStack.ts'
-import { adaptStack, type AdaptResult } from '../../main/core/compose/adaptToSwarm/adaptStack.ts'
+import type { AdaptChoices, StackSource } from '#shared/model/swarm/stack.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
+import { adaptStack, type AdaptResult } from '#core/compose/adaptToSwarm/adaptStack.ts'
 
 type Texts = Readonly<Record<string, string>>
 

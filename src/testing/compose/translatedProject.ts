@@ -1,7 +1,7 @@
 // Translates a project for a server, as `up` does.
 import { translateProject } from '../../main/features/stacks/files/translateProject.ts'
-import { readProjectRecord } from '../../shared/compose/projectRecord.ts'
-import type { AdaptChoices, StackSource } from '../../shared/model/swarm/stack.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { AdaptChoices, StackSource } from '#shared/model/swarm/stack.ts'
 
 interface Options {
   readonly env?: StackSource['env']

@@ -1,7 +1,7 @@
 // A fake Host whose script results and engine are supplied by the test.
-import { AppError } from '../../shared/errors.ts'
-import type { Engine } from '../../main/core/docker/engine.ts'
-import type { Host, Shell, ShellOptions, ShellResult } from '../../main/core/hosts/host.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { Host, Shell, ShellOptions, ShellResult } from '#core/hosts/host.ts'
 
 export interface ScriptRun {
   readonly script: string

@@ -1,8 +1,8 @@
 // Fakes the connections to a cluster's nodes. It returns the hosts that the test provides and saves nothing.
-import { AppError } from '../../shared/errors.ts'
-import type { NodeConnectionInfo } from '../../shared/model/nodeConnection.ts'
-import type { Host } from '../../main/core/hosts/host.ts'
-import type { KnownNode, NodeConnections } from '../../main/core/nodeConnections/nodeConnections.ts'
+import { AppError } from '#shared/errors.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import type { Host } from '#core/hosts/host.ts'
+import type { KnownNode, NodeConnections } from '#core/nodeConnections/nodeConnections.ts'
 
 export interface FakeNodeConnections extends NodeConnections {
   /** The arguments of each `remember` call, in order. */

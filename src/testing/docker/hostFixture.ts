@@ -1,9 +1,9 @@
 // Creates connection dependencies with an isolated home directory, and hosts that connect to a test SSH
 // server.
-import type { TransportDeps } from '../../main/core/dockerEndpoints/transportDeps.ts'
+import type { TransportDeps } from '#core/dockerEndpoints/transportDeps.ts'
 import { endpointAt, type SshServer } from './sshServerFixture.ts'
-import type { Host } from '../../main/core/hosts/host.ts'
-import { openHost } from '../../main/core/hosts/openHost.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { openHost } from '#core/hosts/openHost.ts'
 
 export const localDeps = (folder: string): TransportDeps => ({
   homeDir: folder,

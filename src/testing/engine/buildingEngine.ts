@@ -2,8 +2,8 @@
 import { onTestFinished } from 'vitest'
 import { startDemoEngine } from '../../demo/engine.ts'
 import type { DemoBuild } from '../../demo/http/buildRoutes.ts'
-import { localImageName } from '../../shared/apps/localImages.ts'
-import { listImages } from '../../main/core/docker/api/images.ts'
+import { localImageName } from '#shared/apps/localImages.ts'
+import { listImages } from '#core/docker/api/images.ts'
 import { engineAt } from './fakeEngine.ts'
 
 export async function startBuildingEngine() {

@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import Dockerode from 'dockerode'
 import { DockerApiError } from '../../demo/dockerApiError.ts'
-import type { Engine } from '../../main/core/docker/engine.ts'
-import { tryParseJson } from '../../main/core/platform/tryParseJson.ts'
-import { toSocketPath } from '../../shared/text/localPath.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
+import { toSocketPath } from '#shared/text/localPath.ts'
 
 export interface FakeRequest {
   readonly method: string

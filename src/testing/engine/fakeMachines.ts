@@ -1,7 +1,7 @@
 // Simulates several servers for tests of swarm setup. Each server has its own fake Docker daemon.
 import Dockerode from 'dockerode'
-import { AppError } from '../../shared/errors.ts'
-import type { Host, ShellOptions } from '../../main/core/hosts/host.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Host, ShellOptions } from '#core/hosts/host.ts'
 import { fakeEngine, type FakeEngine, type FakeRequest, type FakeResponse } from './fakeEngine.ts'
 import { simulateMeshHost } from './fakeMesh.ts'
 import { MachinesApi, type FakeMachine } from './fakeSwarmJoinApi.ts'

@@ -1,5 +1,5 @@
 // Simulates the scripts of the routing mesh test for `FakeMachines`.
-import type { LxcMode } from '../../main/core/hosts/lxcCheck.ts'
+import type { LxcMode } from '#core/hosts/lxcCheck.ts'
 import { meshHostScript } from '../../main/features/nodes/network/overlay/meshHost.ts'
 
 export const VIRTUAL_IP = '10.1.0.200'

@@ -8,7 +8,7 @@ import { swarmSpec } from '../../demo/swarm/swarmState.ts'
 import type { FakeResponse } from './fakeEngine.ts'
 import { simulateMeshProbe, VIRTUAL_IP, type FakeMesh } from './fakeMesh.ts'
 import { checkVersion } from './fakeSwarm.ts'
-import type { ShellOptions } from '../../main/core/hosts/host.ts'
+import type { ShellOptions } from '#core/hosts/host.ts'
 
 export interface FakeNode {
   readonly id: string

@@ -1,6 +1,6 @@
 import { onTestFinished, vi } from 'vitest'
-import * as requests from '../../main/core/docker/engineRequest.ts'
-import { AppError } from '../../shared/errors.ts'
+import * as requests from '#core/docker/engineRequest.ts'
+import { AppError } from '#shared/errors.ts'
 
 /** Makes image lookups fail until the test ends. The demo engine's tasks still start. */
 export function limitDemoPulls(): void {

@@ -1,6 +1,6 @@
 // A child process that simulates a crash during a restore. Its arguments are a home folder and an action. It
 // starts the action, and kills itself with SIGKILL while the backup is being loaded.
-import { action } from '../../shared/actions/index.ts'
+import { action } from '#shared/actions/index.ts'
 import { keychain } from '../appFixture.ts'
 import { labApp } from './labApp.ts'
 

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
-import type { ActionInput } from '../../shared/actions/index.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
 
 /**
  * Resolves once the process is dead.

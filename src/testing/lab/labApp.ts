@@ -1,12 +1,12 @@
 // Runs the complete app against the shared test swarm, with helpers that wait for operations.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { endpoint as endpointSchema, type EndpointInput } from '../../shared/model/connection.ts'
-import type { HandlerContext } from '../../shared/contract/index.ts'
-import { action as actionSchema, type ActionInput } from '../../shared/actions/index.ts'
-import { type ActionPreview, type Operation } from '../../shared/state/operation.ts'
+import { endpoint as endpointSchema, type EndpointInput } from '#shared/model/connection.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
+import { action as actionSchema, type ActionInput } from '#shared/actions/index.ts'
+import { type ActionPreview, type Operation } from '#shared/state/operation.ts'
 import { testApp, type TestApp } from '../appFixture.ts'
-import type { AppDeps } from '../../main/core/deps.ts'
+import type { AppDeps } from '#core/deps.ts'
 import { addressOfNode, hostKeyOfNode, labScript, sshTo } from './labMachines.ts'
 
 export interface LabApp {

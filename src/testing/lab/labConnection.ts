@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { EngineConnection } from '../../main/core/docker/connection/connection.ts'
+import { EngineConnection } from '#core/docker/connection/connection.ts'
 import { lab, labNet } from './labMachines.ts'
 
 export const registry = 'registry.lab:5000'

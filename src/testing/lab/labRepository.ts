@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect } from 'vitest'
-import type { ActionInput, ActionOf } from '../../shared/actions/index.ts'
-import type { Operation } from '../../shared/state/operation.ts'
+import type { ActionInput, ActionOf } from '#shared/actions/index.ts'
+import type { Operation } from '#shared/state/operation.ts'
 import { formatOperation, type LabApp } from './labApp.ts'
 
 type DeployOverrides = Partial<ActionOf<'app.deploy'>>

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
-import { action } from '../../shared/actions/index.ts'
+import { action } from '#shared/actions/index.ts'
 import { startLabInstance } from './isolatedLabApp.ts'
 
 const options = z

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
 import { installMissing } from '../../../scripts/lab/debianPackages.ts'
-import { pinnedImage } from '../../shared/imageTags.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
 
 const scripts = join(import.meta.dirname, '../../../e2e/lab')
 

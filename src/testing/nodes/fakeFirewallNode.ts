@@ -1,5 +1,5 @@
 // A node whose allow list and iptables rules are kept in memory. It refuses commands that it does not know.
-import { AppError } from '../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { fakeHost } from '../docker/fakeHost.ts'
 import { rawNode } from '../engine/swarmObjects.ts'
 import { startFakeSwarm } from './nodeActionFixture.ts'

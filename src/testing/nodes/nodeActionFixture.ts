@@ -1,9 +1,9 @@
 // Runs node actions against a fake swarm and tracks their progress.
 import { onTestFinished } from 'vitest'
-import { action, type ActionInput } from '../../shared/actions/index.ts'
+import { action, type ActionInput } from '#shared/actions/index.ts'
 import { fakeHost } from '../docker/fakeHost.ts'
-import type { AcceptedAction, StepStatus } from '../../main/core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../main/core/actions/actionTools.ts'
+import type { AcceptedAction, StepStatus } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import { runAction } from '../actions/runAction.ts'
 import { toolsWith } from '../actions/actionDepsFixture.ts'
 import { fakeSwarm, type FakeSwarm } from '../engine/fakeSwarm.ts'

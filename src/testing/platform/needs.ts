@@ -1,5 +1,5 @@
 // Skips the tests that cannot run on this computer, and records the reason for the summary of `npm test`.
-import { findProgram } from '../../main/core/platform/processes.ts'
+import { findProgram } from '#core/platform/processes.ts'
 
 declare module 'vitest' {
   interface TaskMeta {

@@ -1,5 +1,5 @@
 // Factories for valid API objects in renderer tests. Tests override only the fields that matter to them.
-import type { ClusterChange, ClusterHealth, HealthReason } from '../../shared/state/cluster.ts'
+import type { ClusterChange, ClusterHealth, HealthReason } from '#shared/state/cluster.ts'
 
 export {
   sampleConnection as connection,

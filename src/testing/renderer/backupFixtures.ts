@@ -1,5 +1,5 @@
-import type { AutomationState } from '../../shared/state/automation.ts'
-import type { DataWithBackups, DestinationState } from '../../shared/storage/backupOverview.ts'
+import type { AutomationState } from '#shared/state/automation.ts'
+import type { DataWithBackups, DestinationState } from '#shared/storage/backupOverview.ts'
 
 export const destinationState = (overrides: Partial<DestinationState> = {}): DestinationState => ({
   name: 'disk',

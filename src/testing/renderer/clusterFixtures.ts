@@ -1,7 +1,7 @@
 // Test factories for swarm settings, certificates and backups.
-import type { Operation } from '../../shared/state/operation.ts'
+import type { Operation } from '#shared/state/operation.ts'
 import { sampleOperation } from '../shared/samples.ts'
-import type { Backup, NodeCertificate, SwarmDetails, SwarmSettings } from '../../shared/model/swarm/swarm.ts'
+import type { Backup, NodeCertificate, SwarmDetails, SwarmSettings } from '#shared/model/swarm/swarm.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
 

@@ -1,5 +1,5 @@
 // A fake of the backend's draft store, for component tests. Reuse it in a second render to simulate a restart.
-import type { DraftId, StoredDraft } from '../../shared/contract/drafts.ts'
+import type { DraftId, StoredDraft } from '#shared/contract/drafts.ts'
 
 const keyOf = ({ connectionId, form, subject }: DraftId): string => `${connectionId} ${form} ${subject}`
 

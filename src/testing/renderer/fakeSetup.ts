@@ -1,11 +1,11 @@
 // A fake backend for the setup wizard. It saves the user's choices, streams every change back to the UI, and
 // validates its responses against the contract.
-import { contract, type Client } from '../../shared/contract/index.ts'
-import type { AppError } from '../../shared/errors.ts'
-import type { Operation } from '../../shared/state/operation.ts'
-import type { Setup } from '../../shared/model/setup/setup.ts'
-import { buildTypedClient } from '../../shared/rpc/dispatch.ts'
-import { liveValue } from '../../renderer/api/liveValue.ts'
+import { contract, type Client } from '#shared/contract/index.ts'
+import type { AppError } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { Setup } from '#shared/model/setup/setup.ts'
+import { buildTypedClient } from '#shared/rpc/dispatch.ts'
+import { liveValue } from '#api/liveValue.ts'
 
 export type FakeHandlers = Readonly<Record<string, (input: never) => unknown>>
 

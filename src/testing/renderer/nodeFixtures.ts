@@ -1,5 +1,5 @@
 // Test factories for node connections and host details.
-import type { NodeConnectionInfo, NodeMachine } from '../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo, NodeMachine } from '#shared/model/nodeConnection.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
 

@@ -1,4 +1,4 @@
-import type { ActionPreview } from '../../shared/state/operation.ts'
+import type { ActionPreview } from '#shared/state/operation.ts'
 
 export const preview = (overrides: Partial<ActionPreview> = {}): ActionPreview => ({
   title: 'Do it?',

@@ -1,5 +1,5 @@
 // Test factories for a swarm that has lost its quorum.
-import type { ManagerDiagnosis, Recovery } from '../../shared/model/swarm/swarm.ts'
+import type { ManagerDiagnosis, Recovery } from '#shared/model/swarm/swarm.ts'
 
 export const manager = (overrides: Partial<ManagerDiagnosis> = {}): ManagerDiagnosis => ({
   nodeId: 'n1',

@@ -1,6 +1,6 @@
 // Builds sample states of the setup wizard for tests and screenshots.
-import { AppError } from '../../shared/errors.ts'
-import type { Operation } from '../../shared/state/operation.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
 import type {
   MachineFinding,
   MachineCheck,
@@ -8,7 +8,7 @@ import type {
   Repair,
   Setup,
   SetupMachine,
-} from '../../shared/model/setup/setup.ts'
+} from '#shared/model/setup/setup.ts'
 import {
   sampleFacts as facts,
   sampleFinding as finding,

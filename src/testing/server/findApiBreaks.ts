@@ -1,6 +1,6 @@
 // Compares two OpenAPI documents, and lists the changes that would break a client of the older one. Limits,
 // patterns and defaults are not compared.
-import { getPath, type Json, listOf, recordOf, textOf } from '../../shared/util/json.ts'
+import { getPath, type Json, listOf, recordOf, textOf } from '#shared/util/json.ts'
 
 type Direction = 'request' | 'response'
 

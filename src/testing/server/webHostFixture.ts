@@ -1,6 +1,6 @@
 // Starts the browser host for tests and sends requests to it.
 import { z } from 'zod'
-import type { Handlers } from '../../shared/contract/index.ts'
+import type { Handlers } from '#shared/contract/index.ts'
 import { startWebHost, type WebHost, type WebHostOptions } from '../../main/server/webServer.ts'
 
 export const token = 'a-test-token-0123456789'

@@ -1,8 +1,8 @@
 // Builders for valid nodes, services and tasks, so that tests specify only the fields that matter.
-import type { SwarmNode } from '../../shared/model/swarm/node.ts'
-import type { Service } from '../../shared/model/swarm/service.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 import { sampleNode, sampleService, sampleTask } from '../shared/samples.ts'
-import type { Task } from '../../shared/model/swarm/task.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import { summarizeSpec, type SpecSummary } from '../../main/features/services/specSummary.ts'
 
 export const nodeOf = (hostname: string, overrides: Partial<SwarmNode> = {}): SwarmNode =>

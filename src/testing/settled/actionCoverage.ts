@@ -1,5 +1,5 @@
 // Lists where each kind of action is followed by `expectSettled`. A new kind does not compile until it is listed.
-import type { ActionKind } from '../../shared/actions/index.ts'
+import type { ActionKind } from '#shared/actions/index.ts'
 
 /** `servers` is in actions.lab.ts, and the others are in actions.slow.test.ts. */
 const SCENARIOS = {

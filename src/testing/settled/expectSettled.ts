@@ -1,7 +1,7 @@
 // Asserts that finished work left nothing behind. Specs use it too, so it must not import Vitest.
-import { requestJson } from '../../main/core/docker/readRequests.ts'
-import { contract } from '../../shared/contract/index.ts'
-import { localClient } from '../../shared/rpc/localClient.ts'
+import { requestJson } from '#core/docker/readRequests.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
 import { eventually } from '../lab/eventually.ts'
 import type { LabApp } from '../lab/labApp.ts'
 import { findLeftovers, type Leftover, type SettledTarget } from './findLeftovers.ts'

@@ -1,12 +1,12 @@
 // The checks of `expectSettled`.
-import { isReservedName, toInternalName } from '../../main/core/docker/api/internalConfigs.ts'
-import type { Client } from '../../shared/contract/index.ts'
-import { TEMPORARY_LABEL } from '../../shared/model/swarm/service.ts'
-import { matchesSource } from '../../shared/storage/backup.ts'
-import type { DataWithBackups } from '../../shared/storage/backupOverview.ts'
-import { isPreviousTaskConstraint } from '../../shared/swarm/temporaryPin.ts'
-import { errorMessage } from '../../shared/util/errorMessage.ts'
-import { getPath, listOf, recordOf, textOf } from '../../shared/util/json.ts'
+import { isReservedName, toInternalName } from '#core/docker/api/internalConfigs.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { TEMPORARY_LABEL } from '#shared/model/swarm/service.ts'
+import { matchesSource } from '#shared/storage/backup.ts'
+import type { DataWithBackups } from '#shared/storage/backupOverview.ts'
+import { isPreviousTaskConstraint } from '#shared/swarm/temporaryPin.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { getPath, listOf, recordOf, textOf } from '#shared/util/json.ts'
 
 export interface SettledTarget {
   readonly client: Client

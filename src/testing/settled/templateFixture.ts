@@ -1,8 +1,8 @@
 // What the window creates by default: the guide's template, pinned to a storage node.
 import { onTestFinished } from 'vitest'
 import { startDemoEngine } from '../../demo/engine.ts'
-import type { Caller } from '../../shared/contract/index.ts'
-import type { StackSource } from '../../shared/model/swarm/stack.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import { keychain } from '../appFixture.ts'
 import { connectTestApp, type LabApp } from '../lab/labApp.ts'
 import { clientOf, runToSuccess } from '../storage/volumeMigrationFixture.ts'

@@ -1,7 +1,7 @@
 // Builds the result of a server check from recorded script output and a fake Docker response.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { AppError, type ErrorCode } from '../../shared/errors.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
 import type { EngineStatus } from '../../main/features/setup/probe/machine/engineStatus.ts'
 import { withEngine } from '../../main/features/setup/probe/machine/engineStatus.ts'
 import { parseInspectionOutput } from '../../main/features/setup/probe/machine/parseInspectionOutput.ts'

@@ -1,11 +1,11 @@
 // Fakes the server checks and connectivity tests of swarm setup.
-import type { MachineFinding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts, ReachPort, ReachProbe } from '#shared/model/setup/setup.ts'
 import {
   sampleFacts,
   sampleFinding as finding,
   sampleReachProbe as reachProbe,
 } from '../shared/setupSamples.ts'
-import type { Host } from '../../main/core/hosts/host.ts'
+import type { Host } from '#core/hosts/host.ts'
 import type { Probes } from '../../main/features/setup/probe/probes.ts'
 import type { ProbeServer } from '../../main/features/nodes/network/probeServers.ts'
 

@@ -1,5 +1,5 @@
 // An in-memory transport for tests. Like a real one, it delivers frames asynchronously and in order.
-import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
+import { TransportListeners, type RpcTransport } from '#shared/rpc/transport.ts'
 
 /** Each end receives the other's frames one microtask later. */
 export function createMemoryTransportPair(): readonly [RpcTransport, RpcTransport] {

@@ -1,4 +1,4 @@
-import type { MeshCause, MeshResult, OverlayTest } from '../../shared/model/setup/networkTest.ts'
+import type { MeshCause, MeshResult, OverlayTest } from '#shared/model/setup/networkTest.ts'
 
 /** The node's ID is also its name. */
 export function meshResult(nodeId: string, outcome: MeshCause | 'works' | 'untested'): MeshResult {

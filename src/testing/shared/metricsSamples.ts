@@ -1,10 +1,5 @@
 // Builders for valid metrics, so that tests specify only the fields that matter.
-import type {
-  ClusterMetrics,
-  MetricsHistory,
-  NodeMetrics,
-  ServiceMetrics,
-} from '../../shared/model/metrics.ts'
+import type { ClusterMetrics, MetricsHistory, NodeMetrics, ServiceMetrics } from '#shared/model/metrics.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
 const GIB = 2 ** 30

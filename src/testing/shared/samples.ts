@@ -1,10 +1,10 @@
 // Builders for valid model objects, so that tests specify only the fields that matter.
-import type { Operation } from '../../shared/state/operation.ts'
-import type { Connection } from '../../shared/model/connection.ts'
-import type { Network } from '../../shared/model/swarm/network.ts'
-import type { SwarmNode } from '../../shared/model/swarm/node.ts'
-import type { Service } from '../../shared/model/swarm/service.ts'
-import type { Task } from '../../shared/model/swarm/task.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
 

@@ -1,10 +1,5 @@
 // Builders for setup check results. By default, every check passes.
-import type {
-  MachineFinding,
-  MachineFacts,
-  ReachPort,
-  ReachProbe,
-} from '../../shared/model/setup/machineCheck.ts'
+import type { MachineFinding, MachineFacts, ReachPort, ReachProbe } from '#shared/model/setup/machineCheck.ts'
 
 const GIB = 2 ** 30
 

@@ -11,10 +11,10 @@ import { markNodeDown } from '../../demo/swarm/nodes.ts'
 import { createService, updateService } from '../../demo/swarm/services.ts'
 import { failTask } from '../../demo/swarm/taskLifecycle.ts'
 import { serviceSpec, type DemoNode, type DemoService } from '../../demo/swarmObjectSchemas.ts'
-import { demoNodeHeader } from '../../shared/swarm/demoNode.ts'
+import { demoNodeHeader } from '#shared/swarm/demoNode.ts'
 import { MemoryConnection } from './memoryNetwork.ts'
 import type { FaultKind } from './scenarios.ts'
-import { scratchLabel } from '../../main/core/containers/scratchContainers.ts'
+import { scratchLabel } from '#core/containers/scratchContainers.ts'
 
 export const PORTS = { manager: 1, worker: 2 }
 const SECOND_NS = 1e9

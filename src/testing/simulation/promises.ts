@@ -1,5 +1,5 @@
 // Checks a recording against the promises of the manual. It must not import the logic that it checks.
-import { DAY_MS, HOUR_MS } from '../../shared/util/unitSizes.ts'
+import { DAY_MS, HOUR_MS } from '#shared/util/unitSizes.ts'
 import { type Message, type Recording, type Sample, type TimelineEntry } from './recording.ts'
 import {
   BACKUP_AT,

@@ -1,6 +1,6 @@
 // Everything that a user could have seen during a scenario.
 import { z } from 'zod'
-import type { Problem } from '../../shared/state/problem.ts'
+import type { Problem } from '#shared/state/problem.ts'
 import type { FaultKind, Scenario } from './scenarios.ts'
 
 const time = z.string().transform((text) => Date.parse(text))

@@ -1,6 +1,6 @@
 // The faults, and the timelines that combine them. A scenario's name is its seed.
 import { hash32, seededRandom, type Random } from '../../demo/random.ts'
-import { DAY_MS, HOUR_MS } from '../../shared/util/unitSizes.ts'
+import { DAY_MS, HOUR_MS } from '#shared/util/unitSizes.ts'
 
 export const minutes = (count: number): number => Math.round(count * 60) * 1000
 

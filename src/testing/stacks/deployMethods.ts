@@ -1,9 +1,9 @@
 // The seven ways to run a service, for the matrix in hazards.integration.test.ts. Each accepts what Swarmdeck proposes.
 import { expect, onTestFinished } from 'vitest'
-import { action as actionSchema } from '../../shared/actions/index.ts'
-import { AppError } from '../../shared/errors.ts'
-import type { StackSourceInput } from '../../shared/model/swarm/stack.ts'
-import { serviceDraft } from '../../shared/services/serviceSpec.ts'
+import { action as actionSchema } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StackSourceInput } from '#shared/model/swarm/stack.ts'
+import { serviceDraft } from '#shared/services/serviceSpec.ts'
 import { formatOperation } from '../lab/labApp.ts'
 import { sendRequest, startTestHost } from '../server/webHostFixture.ts'
 import { clientOf } from '../storage/volumeMigrationFixture.ts'

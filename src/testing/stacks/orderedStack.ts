@@ -1,7 +1,7 @@
 // Deploys and inspects a stack that has a start order, on the demo engine or in a lab.
 import { expect } from 'vitest'
 import { stringify } from 'yaml'
-import type { Operation } from '../../shared/state/operation.ts'
+import type { Operation } from '#shared/state/operation.ts'
 import { eventually } from '../lab/eventually.ts'
 import type { LabApp } from '../lab/labApp.ts'
 import { clientOf, runToSuccess } from '../storage/volumeMigrationFixture.ts'

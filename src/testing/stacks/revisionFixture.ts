@@ -1,4 +1,4 @@
-import type { StackRevision } from '../../shared/model/swarm/stack.ts'
+import type { StackRevision } from '#shared/model/swarm/stack.ts'
 import type { StoredRevision } from '../../main/features/stacks/revisions/revisionTable.ts'
 
 export const revisionFixture = (

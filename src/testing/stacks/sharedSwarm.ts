@@ -2,7 +2,7 @@
 import Docker from 'dockerode'
 import { onTestFinished } from 'vitest'
 import { startDemoEngine } from '../../demo/engine.ts'
-import type { AppDeps } from '../../main/core/deps.ts'
+import type { AppDeps } from '#core/deps.ts'
 import { testApp } from '../appFixture.ts'
 import { testStack } from './testStack.ts'
 

@@ -7,7 +7,7 @@ import type {
   StackPlan,
   StackRevision,
   StackSource,
-} from '../../shared/model/swarm/stack.ts'
+} from '#shared/model/swarm/stack.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
 

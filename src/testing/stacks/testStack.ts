@@ -1,7 +1,7 @@
 // Deploys and changes a stack through the application's handlers.
-import { action, type ActionInput } from '../../shared/actions/index.ts'
-import type { Operation } from '../../shared/state/operation.ts'
-import { stackSource, type StackPlan, type StackSourceInput } from '../../shared/model/swarm/stack.ts'
+import { action, type ActionInput } from '#shared/actions/index.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { stackSource, type StackPlan, type StackSourceInput } from '#shared/model/swarm/stack.ts'
 import type { TestApp } from '../appFixture.ts'
 
 export function testStack({ handlers, context }: TestApp, connectionId: string, stack: string) {

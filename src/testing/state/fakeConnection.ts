@@ -1,5 +1,5 @@
-import type { LinkState } from '../../shared/model/connection.ts'
-import type { Engine } from '../../main/core/docker/engine.ts'
+import type { LinkState } from '#shared/model/connection.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { connected } from './samples.ts'
 
 /** A connection whose state the test sets. */

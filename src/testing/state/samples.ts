@@ -1,17 +1,17 @@
 // Model fixtures with defaults, so that a test specifies only the relevant fields.
-import type { Network } from '../../shared/model/swarm/network.ts'
-import type { SwarmNode } from '../../shared/model/swarm/node.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import * as base from '../shared/samples.ts'
-import type { Service } from '../../shared/model/swarm/service.ts'
-import type { Task } from '../../shared/model/swarm/task.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import {
   countStates,
   emptyClusterState,
   selectRetainedTasks,
   type ClusterState,
-} from '../../main/core/state/clusterState.ts'
-import { serviceHealthOf } from '../../main/core/state/health/serviceHealth.ts'
-import { taskPhaseOf } from '../../main/core/state/taskPhase.ts'
+} from '#core/state/clusterState.ts'
+import { serviceHealthOf } from '#core/state/health/serviceHealth.ts'
+import { taskPhaseOf } from '#core/state/taskPhase.ts'
 
 const at = '2026-01-31T10:00:00.000000000Z'
 

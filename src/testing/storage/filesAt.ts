@@ -1,6 +1,6 @@
 // Calls the `files` methods for one location.
-import type { HandlerContext, Handlers } from '../../shared/contract/index.ts'
-import type { FileLocation } from '../../shared/model/containers/containerFile.ts'
+import type { HandlerContext, Handlers } from '#shared/contract/index.ts'
+import type { FileLocation } from '#shared/model/containers/containerFile.ts'
 
 interface ConnectedApp {
   readonly app: { readonly handlers: Handlers }

@@ -1,5 +1,5 @@
 // A host whose shell reports the given paths to `inspectHostPaths`.
-import type { Host, Shell, ShellResult } from '../../main/core/hosts/host.ts'
+import type { Host, Shell, ShellResult } from '#core/hosts/host.ts'
 import { stub } from '../stub.ts'
 
 export interface FakeDisk {

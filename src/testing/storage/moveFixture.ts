@@ -2,7 +2,7 @@
 import { posix } from 'node:path'
 import { vi } from 'vitest'
 import { DockerApiError } from '../../demo/dockerApiError.ts'
-import * as transfer from '../../main/core/transfer/transfer.ts'
+import * as transfer from '#core/transfer/transfer.ts'
 import { moveNeedsPin, type MoveRecord } from '../../main/features/storage/moveService/moveJournalEntry.ts'
 import { runMove } from '../../main/features/storage/moveService/runMove.ts'
 import * as volumeShell from '../../main/features/storage/moveService/volumeShell.ts'

@@ -1,15 +1,15 @@
 // Helpers for volume migration tests. They deploy a stack through the app, and plan a redeployment from the
 // saved stack file.
 import { expect } from 'vitest'
-import type { ActionInput } from '../../shared/actions/index.ts'
-import type { Operation } from '../../shared/state/operation.ts'
-import type { StackPlan } from '../../shared/model/swarm/stack.ts'
-import { contract } from '../../shared/contract/index.ts'
-import { localClient } from '../../shared/rpc/localClient.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { StackPlan } from '#shared/model/swarm/stack.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
 import { formatOperation, type LabApp } from '../lab/labApp.ts'
-import type { ShareInput } from '../../shared/model/data/networkShare.ts'
-import { draftMigration } from '../../shared/state/migrationForm.ts'
-import type { Volume } from '../../shared/model/data/volume.ts'
+import type { ShareInput } from '#shared/model/data/networkShare.ts'
+import { draftMigration } from '#shared/state/migrationForm.ts'
+import type { Volume } from '#shared/model/data/volume.ts'
 
 export const clientOf = ({ app, context }: Pick<LabApp, 'app' | 'context'>) =>
   localClient(contract, app.handlers, context.caller)

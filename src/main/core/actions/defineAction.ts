@@ -1,7 +1,7 @@
 // Types and helpers for implementing an action's `preview` and `run`. The schema and description of each
 // action are in `shared/actions`.
-import type { Action, ActionKind, ActionOf } from '../../../shared/actions/index.ts'
-import type { ActionPreview } from '../../../shared/state/operation.ts'
+import type { Action, ActionKind, ActionOf } from '#shared/actions/index.ts'
+import type { ActionPreview } from '#shared/state/operation.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { AcceptedAction } from './acceptedAction.ts'
 import type { ActionTools } from './actionTools.ts'

@@ -1,7 +1,7 @@
 // A host folder that Swarmdeck creates before a service first mounts it.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Caller } from '../../../shared/contract/index.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
 
 export interface NewHostFolder {
   readonly path: string

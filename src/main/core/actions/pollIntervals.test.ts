@@ -1,7 +1,7 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { rawService } from '../../../testing/engine/swarmObjects.ts'
-import { sleep, startFastClock } from '../../../testing/fastClock.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { rawService } from '#testing/engine/swarmObjects.ts'
+import { sleep, startFastClock } from '#testing/fastClock.ts'
 import { runPoller } from './pollProgress.ts'
 import { createBatchReader, watchServiceUpdate } from './watchServiceUpdate.ts'
 

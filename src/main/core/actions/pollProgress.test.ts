@@ -1,13 +1,13 @@
 import { beforeAll, expect, test } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { getDrainStatus, watchDrain } from './watchDrain.ts'
 import { getRemovalStatus } from './watchRemoval.ts'
 import { pollProgress } from './pollProgress.ts'
 import { merge, operationChanges } from '../../features/operations/operationChanges.ts'
 import type { PollStatus } from './progressPoller.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

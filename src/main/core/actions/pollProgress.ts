@@ -1,5 +1,5 @@
 // Polls the progress of an action until it finishes. Retries if the connection is lost.
-import { assertNever } from '../../../shared/errors.ts'
+import { assertNever } from '#shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { FeedHistory } from '../state/read/services.ts'
 import type { FollowPlan } from './acceptedAction.ts'
@@ -17,8 +17,8 @@ import {
   type Nodes,
   type PollStatus,
 } from './progressPoller.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { pause } from '#shared/util/pause.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import { isTransientError } from '../jobs/retryPolicy.ts'
 
 export interface ProgressPollerDeps {

@@ -1,6 +1,6 @@
 // Text helpers for action previews.
-import type { Consequence } from '../../../shared/state/operation.ts'
-import { joinNames } from '../../../shared/text/strings.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { joinNames } from '#shared/text/strings.ts'
 
 export const consequence = (tone: Consequence['tone'], text: string, detail = ''): Consequence => ({
   tone,

@@ -1,7 +1,7 @@
 // The interface for polling an operation, and the status that each poll returns.
-import type { OperationState } from '../../../shared/state/operation.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import type { OperationState } from '#shared/state/operation.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { FeedHistory } from '../state/read/services.ts'
 import { PULL_ALLOWANCE_MS } from '../jobs/timeouts.ts'

@@ -1,8 +1,8 @@
 // Describes what an action is about to do to services. The preflight checks it before anything changes.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import type { ResolvedImage } from '../images/resolveImage.ts'
-import type { ProjectOnNode } from '../../../shared/model/swarm/runningProject.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
+import type { ProjectOnNode } from '#shared/model/swarm/runningProject.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 
 export interface ProposedService {
   /** Null for a new service. */

@@ -1,5 +1,5 @@
 // Reads the tasks that an operation is waiting for. Requests are filtered, because the full list can be huge.
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { listTasks } from '../docker/api/services.ts'
 import { NO_NAMES, normalizeTask, type TaskNames } from '../state/records/taskRecord.ts'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { previousTaskConstraint } from '../../../shared/swarm/temporaryPin.ts'
-import { withPath, type Json } from '../../../shared/util/json.ts'
-import { specOf, type ServiceOptions } from '../../../testing/engine/memorySwarm.ts'
+import { previousTaskConstraint } from '#shared/swarm/temporaryPin.ts'
+import { withPath, type Json } from '#shared/util/json.ts'
+import { specOf, type ServiceOptions } from '#testing/engine/memorySwarm.ts'
 import { trackRequestedSpec } from './requestedSpec.ts'
 
 const web = (options: ServiceOptions = {}) => specOf('web', { image: 'web:2', networks: ['id'], ...options })

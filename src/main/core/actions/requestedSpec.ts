@@ -1,7 +1,7 @@
 // Detects that someone else has replaced the spec that an operation asked for.
-import { splitUpdatePin } from '../../../shared/swarm/temporaryPin.ts'
-import { stableStringify, textOf, withPath } from '../../../shared/util/json.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
+import { splitUpdatePin } from '#shared/swarm/temporaryPin.ts'
+import { stableStringify, textOf, withPath } from '#shared/util/json.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { canonicalizeSpec } from '../compose/canonicalizeSpec.ts'
 import type { RequestedSpec } from '../docker/engine.ts'
 

@@ -1,6 +1,6 @@
 // Retries a Docker request while the cluster is unreachable. The action's step shows “Waiting for the cluster”.
-import { AppError } from '../../../shared/errors.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { AppError } from '#shared/errors.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import type { Engine } from '../docker/engine.ts'
 import { isBrieflyTransient, isTransientError } from '../jobs/retryPolicy.ts'
 import { RETRY_TIMEOUT_MS, unreachableError } from '../jobs/timeouts.ts'

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { emptyClusterState } from '../state/clusterState.ts'
 import type { StepTools } from './acceptedAction.ts'
 import { runBatch } from './runBatch.ts'

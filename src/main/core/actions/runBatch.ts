@@ -1,5 +1,5 @@
 // Runs a batch of independent items, a few at a time. A failed item does not stop the others.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { StepStatus, StepTools } from './acceptedAction.ts'
 import { pluralize } from './previewText.ts'

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import type { UpdateState } from '../../../shared/model/swarm/service.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { sampleNode } from '../../../testing/state/samples.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import type { UpdateState } from '#shared/model/swarm/service.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { sampleNode } from '#testing/state/samples.ts'
 import { taskPhaseOf } from '../state/taskPhase.ts'
 import { ServiceConvergence, type ServiceSnapshot } from './serviceConvergence.ts'
 

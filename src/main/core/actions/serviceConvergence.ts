@@ -3,22 +3,17 @@
 // tasks with the new spec have stayed running for a while. For a service that runs only once or on a timer, a
 // successful run counts too.
 import { isDeepStrictEqual } from 'node:util'
-import { ignoresStartInterval } from '../../../shared/model/swarm/node.ts'
-import { isUpdateInProgress, type Service } from '../../../shared/model/swarm/service.ts'
-import { isHeldBack, type Task } from '../../../shared/model/swarm/task.ts'
-import { isPoolOverlapError } from '../../../shared/network/addresses.ts'
-import {
-  getRestartDelayMs,
-  isExpectedExit,
-  isTimer,
-  isUnexpectedExit,
-} from '../../../shared/services/taskExits.ts'
+import { ignoresStartInterval } from '#shared/model/swarm/node.ts'
+import { isUpdateInProgress, type Service } from '#shared/model/swarm/service.ts'
+import { isHeldBack, type Task } from '#shared/model/swarm/task.ts'
+import { isPoolOverlapError } from '#shared/network/addresses.ts'
+import { getRestartDelayMs, isExpectedExit, isTimer, isUnexpectedExit } from '#shared/services/taskExits.ts'
 import { findUnresolvedFailures } from '../state/health/explainServiceState.ts'
 import { EARLY_EXIT, findBlamedTask, selectUpdatable } from '../state/health/pausedUpdate.ts'
 import { isIdle, readReplicas, type ReplicaRules } from '../state/health/replicas.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
-import { STOPPED_CONSTRAINT } from '../../../shared/model/swarm/stoppedService.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
+import { STOPPED_CONSTRAINT } from '#shared/model/swarm/stoppedService.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { formatTimeout, STALL_TIMEOUT_MS } from '../jobs/timeouts.ts'
 import { StallTimer, type Nodes, type PollStatus } from './progressPoller.ts'
 import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'

@@ -1,6 +1,6 @@
 // After a deploy, rechecks the websites that worked before it. The deploy is not reported as successful
 // until this check has finished.
-import type { Caller } from '../../../shared/contract/index.ts'
+import type { Caller } from '#shared/contract/index.ts'
 import type { StepStatus } from './acceptedAction.ts'
 
 export interface SiteVerdict {

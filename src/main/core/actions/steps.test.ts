@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { emptyClusterState } from '../state/clusterState.ts'
 import type { StepStatus } from './acceptedAction.ts'
 import { runSteps, type Step } from './steps.ts'

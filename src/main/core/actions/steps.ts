@@ -1,12 +1,12 @@
 // Runs the steps of an action in sequence or in parallel, and reports the state of each step.
 // A step can check whether its work is already done, so running the same steps again resumes the action.
-import { AppError } from '../../../shared/errors.ts'
-import { joinEvidence, type OperationStep, type StepFacts } from '../../../shared/state/operation.ts'
+import { AppError } from '#shared/errors.ts'
+import { joinEvidence, type OperationStep, type StepFacts } from '#shared/state/operation.ts'
 import { runPoller } from './pollProgress.ts'
 import type { ProgressPoller, PollStatus } from './progressPoller.ts'
 import { delayAbort } from '../platform/delayAbort.ts'
 import type { StepStatus, StepTools } from './acceptedAction.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import { formatList } from './previewText.ts'
 
 export interface StepProgress {

@@ -1,6 +1,6 @@
 // Sends command output to the operation log in batches, a few times per second.
 import type { StepProgress } from './steps.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 
 const FLUSH_INTERVAL_MS = 250
 /** No log keeps more lines than this, so sending a larger batch would be pointless. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { sampleService, sampleTask } from '../../../testing/state/samples.ts'
+import { sampleService, sampleTask } from '#testing/state/samples.ts'
 import { explainTaskFailure } from './taskProblems.ts'
 
 test('quotes an unknown start error only once', () => {

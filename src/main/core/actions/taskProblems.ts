@@ -1,9 +1,9 @@
 // Explains why a service's tasks are not running. Each explanation is a short reason followed by Docker's
 // message.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import type { ExitRules } from '../../../shared/services/taskExits.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import type { ExitRules } from '#shared/services/taskExits.ts'
 import { describeTaskFailure, isNodeFault } from '../state/health/taskFailure.ts'
 import { findUnresolvedFailures } from '../state/health/explainServiceState.ts'
 import { describeSchedulingError } from '../state/health/schedulingError.ts'

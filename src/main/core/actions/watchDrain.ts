@@ -1,6 +1,6 @@
 // Polls a drain until no tasks are left on the node.
-import type { Availability } from '../../../shared/model/swarm/node.ts'
-import { isWaitingOnNode, type Task } from '../../../shared/model/swarm/task.ts'
+import type { Availability } from '#shared/model/swarm/node.ts'
+import { isWaitingOnNode, type Task } from '#shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { formatList } from './previewText.ts'
 import { JOB_TIMEOUT_MS, TASK_STOP_TIMEOUT_MS } from '../jobs/timeouts.ts'

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode, sampleService, sampleTask } from '../../../testing/state/samples.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { fakeEngine, type FakeEngine, type FakeResponse } from '#testing/engine/fakeEngine.ts'
+import { sampleNode, sampleService, sampleTask } from '#testing/state/samples.ts'
 import { JobRun, type JobSnapshot } from './watchJobRun.ts'
 import { watchServiceUpdate } from './watchServiceUpdate.ts'
 

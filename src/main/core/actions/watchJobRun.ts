@@ -1,8 +1,8 @@
 // Decides whether the current run of a job has succeeded or failed, and reads its output.
 import { isDeepStrictEqual } from 'node:util'
-import { isJob } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { isJob } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { pause } from '#shared/util/pause.ts'
 import type { Engine } from '../docker/engine.ts'
 import { EARLY_EXIT, selectUpdatable } from '../state/health/pausedUpdate.ts'
 import { readReplicas } from '../state/health/replicas.ts'

@@ -1,5 +1,5 @@
 // Polls a removed service until its last task is gone.
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import { TASK_STOP_TIMEOUT_MS } from '../jobs/timeouts.ts'
 import { readTasks } from './readTasks.ts'
 import type { ProgressPoller, PollStatus } from './progressPoller.ts'

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 import { watchRoleChange, withCertificateWait } from './watchRoleChange.ts'
 import type { PollStatus } from './progressPoller.ts'
 

@@ -1,6 +1,6 @@
 // Polls a promotion or demotion until the node has joined or left the manager quorum.
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { getNode } from '../state/read/nodes.ts'
 import { isNotFound } from '../docker/notFound.ts'
 import type { ProgressPoller, PollStatus } from './progressPoller.ts'

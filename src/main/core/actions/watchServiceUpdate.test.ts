@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { trackRequestedSpec } from './requestedSpec.ts'
 import { followUnchanged, watchServiceUpdate } from './watchServiceUpdate.ts'
 import { noHistory } from '../state/read/services.ts'

@@ -1,15 +1,15 @@
 // Polls a service and its up-to-date tasks until the change has converged or the job has finished.
 import { stripVTControlCharacters } from 'node:util'
-import { getPath, numberOf, recordOf } from '../../../shared/util/json.ts'
+import { getPath, numberOf, recordOf } from '#shared/util/json.ts'
 import {
   isJob,
   isRunOnce,
   isUpdateInProgress,
   runsToCompletion,
   type Service,
-} from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { explainOpenFileLimit } from '../../../shared/services/openFileLimit.ts'
+} from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { explainOpenFileLimit } from '#shared/services/openFileLimit.ts'
 import type { Engine, RequestedSpec } from '../docker/engine.ts'
 import { isNotFound } from '../docker/notFound.ts'
 import { normalizeService } from '../state/records/serviceRecord.ts'
@@ -23,8 +23,8 @@ import { trackRequestedSpec } from './requestedSpec.ts'
 import { readTasks } from './readTasks.ts'
 import { needsAllTasks, ServiceConvergence } from './serviceConvergence.ts'
 import { getPollIntervalMs, POLL_INTERVAL_MS, type ProgressPoller, type Nodes } from './progressPoller.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import { readLogTail } from '../logs/readLogTail.ts'
 import { evidenceOf } from '../state/health/explainServiceState.ts'
 import {

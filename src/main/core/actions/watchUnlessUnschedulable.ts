@@ -1,5 +1,5 @@
 // Docker waits for a suitable node forever, which must not hold back the steps that wait for the service.
-import { DEFAULT_STOP_GRACE_MS, isUpdateInProgress } from '../../../shared/model/swarm/service.ts'
+import { DEFAULT_STOP_GRACE_MS, isUpdateInProgress } from '#shared/model/swarm/service.ts'
 import type { ProgressPoller } from './progressPoller.ts'
 import { watchServiceUpdate, type WatchOptions } from './watchServiceUpdate.ts'
 

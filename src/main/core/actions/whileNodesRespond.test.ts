@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { pause } from '../../../shared/util/pause.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { byId, nodeOf } from '../../../testing/services/swarmFixtures.ts'
-import { AppError } from '../../../shared/errors.ts'
+import { pause } from '#shared/util/pause.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { byId, nodeOf } from '#testing/services/swarmFixtures.ts'
+import { AppError } from '#shared/errors.ts'
 import { emptyClusterState } from '../state/clusterState.ts'
 import { runToEnd } from './steps.ts'
 import { whileNodesRespond } from './whileNodesRespond.ts'
 import { withProgress } from './withProgress.ts'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { connected } from '../../../testing/state/samples.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { connected } from '#testing/state/samples.ts'
 
 const WORK_MS = 600_000
 

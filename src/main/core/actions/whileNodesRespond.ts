@@ -1,7 +1,7 @@
 // Ends work that keeps services stopped as soon as a node that it needs is lost, so that they can run again.
-import { AppError } from '../../../shared/errors.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { StepTools } from './acceptedAction.ts'
 import type { ActionTools } from './actionTools.ts'
 import type { StepProgress } from './steps.ts'

@@ -1,7 +1,7 @@
 // Reads a TLS certificate and its key from PEM text, in the forms that certificate authorities hand out.
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
-import { AppError } from '../../../shared/errors.ts'
-import { decodeUtf16 } from '../../../shared/text/utf16.ts'
+import { AppError } from '#shared/errors.ts'
+import { decodeUtf16 } from '#shared/text/utf16.ts'
 
 export const MAX_PEM_LENGTH = 100_000
 

@@ -1,7 +1,7 @@
 // Builds the request bodies that `docker stack deploy` would send, without reading the cluster's state.
-import { AppError } from '../../../shared/errors.ts'
-import type { ComposeProblem } from '../../../shared/model/swarm/stack.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ComposeProblem } from '#shared/model/swarm/stack.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 import type { ComposeFile } from './composeFile.ts'
 import {
   type ConversionContext,

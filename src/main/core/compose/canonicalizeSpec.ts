@@ -1,16 +1,8 @@
 // Normalizes a service spec by removing empty values and Docker's defaults. This makes it possible to compare
 // a spec that was sent to Docker with the spec that Docker returns.
-import { retryLabelKey } from '../../../shared/compose/certificateRetry.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import {
-  getPath,
-  isRecord,
-  listOf,
-  recordOf,
-  stableStringify,
-  textOf,
-  withPath,
-} from '../../../shared/util/json.ts'
+import { retryLabelKey } from '#shared/compose/certificateRetry.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { getPath, isRecord, listOf, recordOf, stableStringify, textOf, withPath } from '#shared/util/json.ts'
 import { withoutHold } from '../state/read/heldJob.ts'
 
 /** Network names by ID. */

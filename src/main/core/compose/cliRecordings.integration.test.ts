@@ -4,19 +4,13 @@ import { describe, expect, it } from 'vitest'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { findCli } from '../../../testing/compose/corpus/dockerCli.ts'
-import {
-  corpusFiles,
-  corpusPath,
-  folders,
-  golden,
-  releases,
-} from '../../../testing/compose/corpus/goldens.ts'
-import { record } from '../../../testing/compose/corpus/recordCliRequests.ts'
-import { normalizeForCli } from '../../../testing/compose/corpus/cliDifferences.ts'
-import { rejectedFiles } from '../../../testing/compose/corpus/rejectedFiles.ts'
-import { outcomeOf, textSource } from '../../../testing/compose/corpus/corpusSource.ts'
-import { needs } from '../../../testing/platform/needs.ts'
+import { findCli } from '#testing/compose/corpus/dockerCli.ts'
+import { corpusFiles, corpusPath, folders, golden, releases } from '#testing/compose/corpus/goldens.ts'
+import { record } from '#testing/compose/corpus/recordCliRequests.ts'
+import { normalizeForCli } from '#testing/compose/corpus/cliDifferences.ts'
+import { rejectedFiles } from '#testing/compose/corpus/rejectedFiles.ts'
+import { outcomeOf, textSource } from '#testing/compose/corpus/corpusSource.ts'
+import { needs } from '#testing/platform/needs.ts'
 
 const clis = await Promise.all(
   releases.map(async (release) => ({ ...release, cli: await findCli(release.path) })),

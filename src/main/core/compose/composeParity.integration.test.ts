@@ -4,12 +4,12 @@
 import { globSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { findSilentDifferences } from '../../../testing/compose/parity/compareWithCompose.ts'
-import { hasCompose, obtainCompose, readComposeModel } from '../../../testing/compose/parity/composeBinary.ts'
-import { fixedProjects, RECORDING_PATH } from '../../../testing/compose/parity/fixedProjects.ts'
-import { commandIn, withProjectFolder, type Command } from '../../../testing/compose/parity/projectFolder.ts'
-import { generateProject } from '../../../testing/compose/parity/randomProjects.ts'
-import { isPosix, needs } from '../../../testing/platform/needs.ts'
+import { findSilentDifferences } from '#testing/compose/parity/compareWithCompose.ts'
+import { hasCompose, obtainCompose, readComposeModel } from '#testing/compose/parity/composeBinary.ts'
+import { fixedProjects, RECORDING_PATH } from '#testing/compose/parity/fixedProjects.ts'
+import { commandIn, withProjectFolder, type Command } from '#testing/compose/parity/projectFolder.ts'
+import { generateProject } from '#testing/compose/parity/randomProjects.ts'
+import { isPosix, needs } from '#testing/platform/needs.ts'
 
 const { SEED = '1', PAIRS = '40', PROJECTS } = process.env
 const seeds = Array.from({ length: Number(PAIRS) }, (_, index) => Number(SEED) + index)

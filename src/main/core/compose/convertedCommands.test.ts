@@ -1,8 +1,8 @@
 // Tests `convertCommand` together with the loader, which must accept its files.
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { convertCommand } from '../../../shared/compose/convertCommand.ts'
-import { stackSource } from '../../../shared/model/swarm/stack.ts'
+import { convertCommand } from '#shared/compose/convertCommand.ts'
+import { stackSource } from '#shared/model/swarm/stack.ts'
 import { stackRequests } from './buildDeployRequests.ts'
 import { liveService } from './export/deployedObjectSchemas.ts'
 import { loadStack } from './loadStack.ts'

@@ -1,6 +1,6 @@
 // Reads a Dockerfile's stages, to tell which image a build starts from and which files it copies.
 import { posix } from 'node:path'
-import { toInstructionLines } from '../../../shared/apps/parseDockerfile.ts'
+import { toInstructionLines } from '#shared/apps/parseDockerfile.ts'
 
 /** A `COPY`, an `ADD`, or a `RUN` that mounts the build context. */
 export interface DockerfileCopy {

@@ -1,5 +1,5 @@
 import dockerignore from '@balena/dockerignore'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 
 /**
  * Returns a function that checks whether a path is ignored, either directly or through a parent folder.

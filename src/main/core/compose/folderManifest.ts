@@ -1,7 +1,7 @@
 // Identifies one version of a mounted folder by the checksums of its files.
 import { createHash, hash } from 'node:crypto'
 import { posix } from 'node:path'
-import type { MountListing, StackFile } from '../../../shared/model/swarm/stack.ts'
+import type { MountListing, StackFile } from '#shared/model/swarm/stack.ts'
 import { digestFiles } from './adaptToSwarm/generatedNames.ts'
 import { listTrackedFiles, pathInFolder, type MountedFiles } from './mountedFiles.ts'
 

@@ -1,10 +1,10 @@
 // Malformed files must fail quickly with a position and a clear message, and never crash the loader.
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import { type LoadResult, loadStack } from './loadStack.ts'
-import { expectedErrors } from '../../../testing/compose/corpus/bad/expected.ts'
-import { corpusPath } from '../../../testing/compose/corpus/goldens.ts'
+import { expectedErrors } from '#testing/compose/corpus/bad/expected.ts'
+import { corpusPath } from '#testing/compose/corpus/goldens.ts'
 
 const sourceOf = (text: string, overrides: Partial<StackSource> = {}): StackSource => ({
   files: [{ path: 'stack.yml', text, encoding: 'utf8' }],

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import { checkInWorker, createStackLoader, loadInWorker } from './loadInWorker.ts'
 import { loadStack } from './loadStack.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import { loadStack } from './loadStack.ts'
 
 const source = (

@@ -1,11 +1,6 @@
 // The entry point for loading: turns source files into one normalized stack file and a list of problems.
-import type {
-  ComposeLocation,
-  ComposeProblem,
-  StackCheck,
-  StackSource,
-} from '../../../shared/model/swarm/stack.ts'
-import { PROJECT_KEY, readProjectRecord } from '../../../shared/compose/projectRecord.ts'
+import type { ComposeLocation, ComposeProblem, StackCheck, StackSource } from '#shared/model/swarm/stack.ts'
+import { PROJECT_KEY, readProjectRecord } from '#shared/compose/projectRecord.ts'
 import type { ComposeFile } from './composeFile.ts'
 import { buildStackCheck } from './load/stackCheck.ts'
 import { loadFiles, type LoadedFiles } from './load/loadFiles.ts'

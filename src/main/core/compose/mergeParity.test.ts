@@ -6,7 +6,7 @@ import { parse } from 'yaml'
 import { z } from 'zod'
 import type { ComposeService } from './composeFile.ts'
 import { loadStack } from './loadStack.ts'
-import { corpusPath } from '../../../testing/compose/corpus/goldens.ts'
+import { corpusPath } from '#testing/compose/corpus/goldens.ts'
 
 const read = (name: string): string => readFileSync(corpusPath('merged', name), 'utf8')
 

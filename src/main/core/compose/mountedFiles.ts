@@ -1,6 +1,6 @@
 // Finds the files of a source that belong to a mounted path.
 import { posix } from 'node:path'
-import type { MountListing, StackFile, StackSource } from '../../../shared/model/swarm/stack.ts'
+import type { MountListing, StackFile, StackSource } from '#shared/model/swarm/stack.ts'
 
 /** Files that only keep a folder in Git, or describe it. */
 export const isPlaceholder = (path: string): boolean =>

@@ -1,11 +1,11 @@
 // A project's routes are part of its record, and the loader applies them. The services' definitions stay unchanged,
 // so that removing a domain publishes the port again.
 import { isDeepStrictEqual } from 'node:util'
-import { PROJECT_KEY, readProjectRecord, type ProjectRoutes } from '../../../shared/compose/projectRecord.ts'
-import { takesWebPort } from '../../../shared/network/proxyService.ts'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
-import { YamlFile } from '../../../shared/yaml/yamlFile.ts'
-import { dropKey, mapIn } from '../../../shared/yaml/yamlNodes.ts'
+import { PROJECT_KEY, readProjectRecord, type ProjectRoutes } from '#shared/compose/projectRecord.ts'
+import { takesWebPort } from '#shared/network/proxyService.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { YamlFile } from '#shared/yaml/yamlFile.ts'
+import { dropKey, mapIn } from '#shared/yaml/yamlNodes.ts'
 import { toRecordMap } from './adaptToSwarm/topLevel/project.ts'
 import type { ComposeFile } from './composeFile.ts'
 import { engineName } from './convert/conversionContext.ts'

@@ -1,7 +1,7 @@
 // Reads the builds of a translated Compose project, with their variables expanded.
-import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
-import { PROJECT_KEY } from '../../../shared/compose/projectRecord.ts'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
+import { PROJECT_KEY } from '#shared/compose/projectRecord.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import { loadFiles, type LoadedFiles } from './load/loadFiles.ts'
 import { cleanPath } from './load/paths.ts'
 import { splitMount } from './resolve/shortSyntax.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
-import { sourceOf } from '../../../testing/compose/swarmAdaptationFixture.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
 import { adaptStack } from './adaptToSwarm/adaptStack.ts'
 import { stackRequests } from './buildDeployRequests.ts'
 import { loadStack } from './loadStack.ts'

@@ -1,6 +1,6 @@
 // Finds the numeric IDs of a container's user. Needs no shell, and works on a container that was never started.
 import { posix } from 'node:path'
-import { getPath, textOf } from '../../../shared/util/json.ts'
+import { getPath, textOf } from '#shared/util/json.ts'
 import { inspectContainer, readContainerArchive } from '../docker/api/containers.ts'
 import type { Engine } from '../docker/engine.ts'
 import { orNull } from '../docker/notFound.ts'

@@ -1,7 +1,7 @@
 // Finds the accounts whose password a database reads from a secret.
 import { posix } from 'node:path'
-import { variableValue } from '../../../shared/databases/databaseCommand.ts'
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import { variableValue } from '#shared/databases/databaseCommand.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
 import type { RawSpec } from '../state/read/rawService.ts'
 
 /**

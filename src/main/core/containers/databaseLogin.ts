@@ -1,6 +1,6 @@
 // Logs in to a database server from its own container, with the variables of the official images.
-import { optionValue, variableValue } from '../../../shared/databases/databaseCommand.ts'
-import type { DatabaseKind } from '../../../shared/model/data/databaseStorage.ts'
+import { optionValue, variableValue } from '#shared/databases/databaseCommand.ts'
+import type { DatabaseKind } from '#shared/model/data/databaseStorage.ts'
 import { execInContainer } from '../docker/containerExec.ts'
 import type { Engine } from '../docker/engine.ts'
 

@@ -1,8 +1,8 @@
 // Sets the passwords of a database's accounts, and checks that the running server accepts them.
 import { z } from 'zod'
-import { serverArgs } from '../../../shared/databases/databaseCommand.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { DatabaseKind } from '../../../shared/model/data/databaseStorage.ts'
+import { serverArgs } from '#shared/databases/databaseCommand.ts'
+import { AppError } from '#shared/errors.ts'
+import type { DatabaseKind } from '#shared/model/data/databaseStorage.ts'
 import { inspectContainer } from '../docker/api/containers.ts'
 import { execInContainer } from '../docker/containerExec.ts'
 import type { Engine } from '../docker/engine.ts'

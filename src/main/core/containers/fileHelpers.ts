@@ -4,7 +4,7 @@ import { listContainers } from '../docker/api/containers.ts'
 import type { Engine } from '../docker/engine.ts'
 import { labelMap, numberOrZero, text } from '../docker/fieldSchemas.ts'
 import { pollAttempts } from '../jobs/waitUntil.ts'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { removeContainer } from './scratchContainers.ts'
 
 /** On a container, the value is `read` or `write`. */

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { ActionContext } from '../actions/defineAction.ts'
 import { inspectImage } from '../docker/api/images.ts'
 import type { Engine } from '../docker/engine.ts'

@@ -1,5 +1,5 @@
 // Reads the temporary services of `swarmdeck run`, which the cluster state omits.
-import { ONE_OFF_LABEL } from '../../../shared/model/swarm/service.ts'
+import { ONE_OFF_LABEL } from '#shared/model/swarm/service.ts'
 import { readTasks } from '../actions/readTasks.ts'
 import { listServices } from '../docker/api/services.ts'
 import type { Engine } from '../docker/engine.ts'

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
-import { FakeDataSwarm } from '../../../testing/backups/fakeDataSwarm.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode, sampleState } from '#testing/state/samples.ts'
+import { FakeDataSwarm } from '#testing/backups/fakeDataSwarm.ts'
 import { readSecretValues } from './readSecretValues.ts'
 
 test('warns if the temporary service cannot be removed', async () => {

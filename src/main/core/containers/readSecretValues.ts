@@ -1,9 +1,9 @@
 // Docker's API never returns a secret's value, so each value is read from a container that mounts it.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { pathInContainer, type SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import { pathInContainer, type SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { ActionContext } from '../actions/defineAction.ts'
 import { removeLeftoverServices, runTemporaryService, type TemporaryService } from './temporaryService.ts'
 import { listTasks } from '../docker/api/services.ts'

@@ -1,8 +1,8 @@
 // Runs a helper container on one node and polls it until it exits. If the connection to the node drops
 // briefly, polling continues after the reconnect.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { AppError } from '#shared/errors.ts'
+import { pause } from '#shared/util/pause.ts'
 import { formatTimeout, RETRY_TIMEOUT_MS } from '../jobs/timeouts.ts'
 import type { StepProgress } from '../actions/steps.ts'
 import { parseRecord, text } from '../docker/fieldSchemas.ts'

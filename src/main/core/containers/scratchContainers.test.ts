@@ -1,8 +1,8 @@
 import { hostname } from 'node:os'
 import { expect, onTestFinished, test } from 'vitest'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { DockerApiError } from '../../../demo/dockerApiError.ts'
-import { FakeNode } from '../../../testing/backups/fakeNode.ts'
+import { FakeNode } from '#testing/backups/fakeNode.ts'
 import {
   cleanUpScratch,
   pauseContainer,

@@ -1,5 +1,5 @@
 // Creates Swarmdeck's temporary containers. Chooses their image, names and labels them, and removes them.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { controlContainer, createContainerWithoutPull } from '../docker/api/containers.ts'
 import type { Engine } from '../docker/engine.ts'
 import { isNotFound } from '../docker/notFound.ts'

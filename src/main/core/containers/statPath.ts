@@ -1,7 +1,7 @@
 // Inspects a path through Docker's archive API, which needs no shell and works on stopped containers.
 import { Readable } from 'node:stream'
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import { isNotFound } from '../docker/notFound.ts'
 import { toAppError } from '../docker/toAppError.ts'

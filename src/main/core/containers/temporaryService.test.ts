@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { errorResponse, fakeEngine, type FakeHandler } from '../../../testing/engine/fakeEngine.ts'
+import { errorResponse, fakeEngine, type FakeHandler } from '#testing/engine/fakeEngine.ts'
 import { runTemporaryService, runTemporaryServiceWithProgress } from './temporaryService.ts'
 
 const CREATE = 'POST /services/create'

@@ -1,7 +1,7 @@
 // Separates the build cache from the images in Docker's disk usage. With the containerd store, Docker counts most
 // of the cache as images.
 import { z } from 'zod'
-import type { NodeSpace } from '../../../shared/model/containers/image.ts'
+import type { NodeSpace } from '#shared/model/containers/image.ts'
 import type { DockerDiskUsage } from './diskUsage.ts'
 import { flag, list, numberOrZero, parseRecord, text, time } from './fieldSchemas.ts'
 

@@ -1,6 +1,6 @@
 // Runs a command to completion in a running container, without a TTY.
 import type { Duplex } from 'node:stream'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { Engine } from './engine.ts'
 import { waitUntil } from '../jobs/waitUntil.ts'
 import { inspectRawExec, createExec } from './api/containers.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { readDiskUsage, type DiskUsageType } from './diskUsage.ts'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 
 it('runs one scan at a time and shares the next scan among waiting callers', async () => {
   let isScanning = false

@@ -1,12 +1,12 @@
 // Reads GET /system/df, whose response format changed in API 1.52.
 import { z } from 'zod'
-import { abortable } from '../../../shared/rpc/flowControl.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
+import { abortable } from '#shared/rpc/flowControl.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 import { requestJson, type ReadRequest } from './readRequests.ts'
 import type { Engine } from './engine.ts'
 import { list, parseRecord, numberOrZero } from './fieldSchemas.ts'
 import { retry } from '../jobs/waitUntil.ts'
-import { compareVersions } from '../../../shared/util/compareVersions.ts'
+import { compareVersions } from '#shared/util/compareVersions.ts'
 
 export type DiskUsageType = 'image' | 'container' | 'volume' | 'build-cache'
 

@@ -1,5 +1,5 @@
 import type Dockerode from 'dockerode'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 
 export interface Engine {
   readonly docker: Dockerode

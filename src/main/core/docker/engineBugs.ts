@@ -1,5 +1,5 @@
 // Known bugs of Docker Engine that affect swarms. Report a bug only if the cluster uses the affected feature.
-import { byName } from '../../../shared/text/naturalSort.ts'
+import { byName } from '#shared/text/naturalSort.ts'
 
 /** Each range has the first affected version, and the first version that is no longer affected. */
 const AFFECTED_VERSIONS = {

@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from 'vitest'
 import { engineRequest } from './engineRequest.ts'
-import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 
 const { signal } = new AbortController()
 let fake: FakeEngine | undefined

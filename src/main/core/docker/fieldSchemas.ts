@@ -1,8 +1,8 @@
 // Field schemas shared by all Docker API records. Missing and null values are parsed as empty values.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { fastParse } from '../../../shared/util/fastParse.ts'
-import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import { fastParse } from '#shared/util/fastParse.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 
 /**
  * Validates a Docker API response against a schema.

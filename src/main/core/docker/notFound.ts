@@ -1,4 +1,4 @@
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 
 export const isNotFound = (error: unknown): error is AppError & { readonly code: 'engine.notFound' } =>
   error instanceof AppError && error.code === 'engine.notFound'

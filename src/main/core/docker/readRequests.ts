@@ -1,7 +1,7 @@
 // Abortable GET requests to the Docker API that return JSON or a stream.
 import type { IncomingMessage } from 'node:http'
-import { AppError } from '../../../shared/errors.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import { JsonArrayParser } from './jsonArrayParser.ts'
 import type { Engine, QueryValue } from './engine.ts'
 import { parseList } from './fieldSchemas.ts'

@@ -1,5 +1,5 @@
 // Redacts join tokens and unlock keys, which Docker and libraries may echo in error messages.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 
 const secretPattern = /SWMTKN-[A-Za-z0-9]+-[A-Za-z0-9-]+|SWMKEY-[0-9]+-[A-Za-z0-9+/]+=*/g
 

@@ -1,6 +1,6 @@
 // Docker rejects an update if the object's version has changed since it was read. Nothing is applied in that
 // case, so it is safe to read the object again and repeat the update.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { getDockerMessage } from './toAppError.ts'
 import { retry } from '../jobs/waitUntil.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { CommandEnded } from '../ssh/channelSocket.ts'
 import { isLeaderless } from '../state/leaderElection.ts'
 import { toSwarmError } from './swarmError.ts'

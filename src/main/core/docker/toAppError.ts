@@ -1,7 +1,7 @@
 // Converts Docker, SSH and system errors to AppErrors.
 import { z } from 'zod'
-import { AppError, type ErrorCode } from '../../../shared/errors.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import { CommandEnded } from '../ssh/channelSocket.ts'
 
 /** The error that docker-modem throws for an unsuccessful response. */

@@ -1,7 +1,7 @@
 // Notes which swarm objects a piece of work changes, because Docker's events do not say who caused them.
 import { AsyncLocalStorage } from 'node:async_hooks'
-import type { SwarmWrite } from '../../../shared/model/audit.ts'
-import { recordOf, textOf } from '../../../shared/util/json.ts'
+import type { SwarmWrite } from '#shared/model/audit.ts'
+import { recordOf, textOf } from '#shared/util/json.ts'
 
 const listeners = new AsyncLocalStorage<(write: SwarmWrite) => void>()
 const OBJECT_PATH = /^\/(service|node|secret|config|network)s\/([^/]+)(\/update)?$/

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { endpoint } from '../../../shared/model/connection.ts'
+import { endpoint } from '#shared/model/connection.ts'
 import { addressOf, hostAndPort } from './endpoint.ts'
 
 describe('address formatting', () => {

@@ -1,7 +1,7 @@
 // Formats and parses endpoint addresses.
-import { assertNever } from '../../../shared/errors.ts'
-import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
-import { findDesktopTool } from '../../../shared/swarm/capabilities.ts'
+import { assertNever } from '#shared/errors.ts'
+import type { Endpoint, SshHop } from '#shared/model/connection.ts'
+import { findDesktopTool } from '#shared/swarm/capabilities.ts'
 
 export const DEFAULT_DOCKER_SOCKET = '/var/run/docker.sock'
 

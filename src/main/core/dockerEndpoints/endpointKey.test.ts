@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { endpoint, type EndpointInput } from '../../../shared/model/connection.ts'
+import { endpoint, type EndpointInput } from '#shared/model/connection.ts'
 import { getEndpointKey } from './endpointKey.ts'
 
 const keyOf = (input: EndpointInput): string => getEndpointKey(endpoint.parse(input))

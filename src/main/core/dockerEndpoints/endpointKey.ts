@@ -1,5 +1,5 @@
-import { assertNever } from '../../../shared/errors.ts'
-import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
+import { assertNever } from '#shared/errors.ts'
+import type { Endpoint, SshHop } from '#shared/model/connection.ts'
 
 /** Returns a key for detecting duplicate endpoints. The engine, user and jump hosts must all match. */
 export function getEndpointKey(endpoint: Endpoint): string {

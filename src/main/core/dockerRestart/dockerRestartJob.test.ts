@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
 import type { StepProgress } from '../actions/steps.ts'
 import { DockerRestartJob, type JobResult } from './dockerRestartJob.ts'
 import { changes } from '../../features/cluster/raftState/stateChangeScripts.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

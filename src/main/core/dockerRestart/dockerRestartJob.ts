@@ -1,14 +1,14 @@
 // Starts, monitors and stops a job that runs on a node while Docker is stopped. The job survives lost connections.
 import { randomBytes } from 'node:crypto'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { formatTimeout } from '../jobs/timeouts.ts'
 import type { StepProgress } from '../actions/steps.ts'
 import type { Shell } from '../hosts/host.ts'
 import type { Job } from './dockerRestartScript.ts'
 import { retryTransient } from './retryTransient.ts'
 import { type JobStatus, type WorkDir, createWorkDir } from './workDir.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
+import { pause } from '#shared/util/pause.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 
 /** How long the node may be unreachable while its job runs. */
 export const RECONNECT_TIMEOUT_MS = 10 * 60_000

@@ -3,14 +3,14 @@ import { execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { eventually } from '../../../testing/lab/eventually.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   waitForExit,
   createFakeJobNode,
   shells,
   blockingChange,
   type FakeJobNode,
-} from '../../../testing/cluster/dockerMaintenanceJobFixture.ts'
+} from '#testing/cluster/dockerMaintenanceJobFixture.ts'
 import { cleanupScript } from './dockerRestartScript.ts'
 import { changes } from '../../features/cluster/raftState/stateChangeScripts.ts'
 import { processFunctions } from './inspectScript.ts'

@@ -1,7 +1,7 @@
 // The script that stops Docker, applies a change and restarts Docker. It runs detached on the node, so Docker
 // starts again even if the connection drops or Swarmdeck exits. On any failure, it undoes the change and
 // starts Docker. It reports progress as one line in the `status` file of its working directory.
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 import { resetStartLimitCommand, serviceCommand, type EngineService } from './dockerServiceCommands.ts'
 import { findEngine, processFunctions } from './inspectScript.ts'
 

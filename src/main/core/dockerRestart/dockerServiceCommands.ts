@@ -1,6 +1,6 @@
 // Commands that stop and start Docker under each init system.
-import { assertNever } from '../../../shared/errors.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { assertNever } from '#shared/errors.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
 
 /** With systemd, `units` lists Docker's service, followed by the socket units that start Docker on demand. */
 export type EngineService =

@@ -18,7 +18,7 @@ import { guardScript, dockerRestartScript, cleanupScript } from './dockerRestart
 import { changes } from '../../features/cluster/raftState/stateChangeScripts.ts'
 import { inspectRaftNode, parseInspection, assertFreeSpace, requireDockerService } from './inspectNode.ts'
 import { processFunctions, inspectScript } from './inspectScript.ts'
-import { createFlakyShell } from '../../../testing/cluster/shellFixture.ts'
+import { createFlakyShell } from '#testing/cluster/shellFixture.ts'
 
 const { signal } = new AbortController()
 const shells = ['sh', 'bash --posix', 'busybox sh'].filter((shell) =>

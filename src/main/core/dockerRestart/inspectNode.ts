@@ -1,6 +1,6 @@
 // Collects the facts needed to stop Docker on a node and change its Raft state.
 import { X509Certificate } from 'node:crypto'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { Shell } from '../hosts/host.ts'
 import type { EngineService } from './dockerServiceCommands.ts'
 import { inspectScript } from './inspectScript.ts'

@@ -1,6 +1,6 @@
 // The script that reports a node's init system, swarm state and addresses, one fact per line. Its only side
 // effect is to delete stale working directories of interrupted jobs.
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 
 /** @param rootDir Docker's data directory, such as `/var/lib/docker` */
 export const inspectScript = (rootDir: string): string => `root=${shellQuote(rootDir)}\n${body}`

@@ -3,12 +3,12 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { eventually } from '../../../testing/lab/eventually.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   waitForExit,
   createFakeJobNode,
   type FakeJobNode,
-} from '../../../testing/cluster/dockerMaintenanceJobFixture.ts'
+} from '#testing/cluster/dockerMaintenanceJobFixture.ts'
 import { changes } from '../../features/cluster/raftState/stateChangeScripts.ts'
 import { commitScript } from './workDir.ts'
 

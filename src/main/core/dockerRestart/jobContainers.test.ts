@@ -3,13 +3,13 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { eventually } from '../../../testing/lab/eventually.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   waitForExit,
   createFakeJobNode,
   blockingChange,
   type FakeJobNode,
-} from '../../../testing/cluster/dockerMaintenanceJobFixture.ts'
+} from '#testing/cluster/dockerMaintenanceJobFixture.ts'
 import { changes } from '../../features/cluster/raftState/stateChangeScripts.ts'
 
 describe('standalone containers', () => {

@@ -1,6 +1,6 @@
 // Retries a request to a node until the node is reachable again.
 import type { StepProgress } from '../actions/steps.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import { isNodeUnreachable } from '../jobs/retryPolicy.ts'
 import { retryWithProgress } from '../jobs/waitUntil.ts'
 

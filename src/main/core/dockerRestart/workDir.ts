@@ -1,7 +1,7 @@
 // A private working directory on a node for copying, receiving and changing Raft state. Its jobs survive a
 // lost connection. The node deletes idle working directories automatically.
-import { AppError } from '../../../shared/errors.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { AppError } from '#shared/errors.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 import { finishRequest } from '../docker/finishRequestAfterAbort.ts'
 import type { Shell } from '../hosts/host.ts'
 import {

@@ -1,4 +1,4 @@
-import type { DownloadItem } from '../../../shared/model/containers/download.ts'
+import type { DownloadItem } from '#shared/model/containers/download.ts'
 
 /** A piece is 256 KiB after base64 encoding. */
 const PIECE_BYTES = 192 * 1024

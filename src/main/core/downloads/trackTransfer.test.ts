@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { stub } from '../../../testing/stub.ts'
+import { AppError } from '#shared/errors.ts'
+import { stub } from '#testing/stub.ts'
 import { trackDownload } from './trackTransfer.ts'
 
 it.each([

@@ -1,8 +1,8 @@
 // Records file transfers in the audit log and in the list of work in progress.
-import type { Caller } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { Connection } from '../../../shared/model/connection.ts'
-import type { DownloadItem } from '../../../shared/model/containers/download.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import type { DownloadItem } from '#shared/model/containers/download.ts'
 import { createShutdownError, type WorkTracker } from '../jobs/runningWork.ts'
 import { startAuditEntry, type AuditSubject } from '../state/sessionRegistry.ts'
 import type { AuditLog } from '../store/auditLog.ts'

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { withClone } from './cloneRepository.ts'
-import { needs } from '../../../testing/platform/needs.ts'
+import { needs } from '#testing/platform/needs.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'whole-'))
 afterAll(() => rmSync(home, { recursive: true, force: true }))

@@ -1,7 +1,7 @@
 // Parses and validates Git repository URLs.
 import { unescape } from 'node:querystring'
-import { AppError } from '../../../shared/errors.ts'
-import { cleanTypedPath, isAbsoluteLocalPath, toPosixPath } from '../../../shared/text/localPath.ts'
+import { AppError } from '#shared/errors.ts'
+import { cleanTypedPath, isAbsoluteLocalPath, toPosixPath } from '#shared/text/localPath.ts'
 
 /** The origin of an HTTP(S) URL. Null for other protocols and for URLs that already contain credentials. */
 export function gitServerOf(url: string): string | null {

@@ -2,7 +2,7 @@
 // Windows usually checks out a symbolic link as a text file that contains the target.
 import { lstat, readFile, realpath } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
-import { isAbsoluteLocalPath } from '../../../shared/text/localPath.ts'
+import { isAbsoluteLocalPath } from '#shared/text/localPath.ts'
 import { isInsideFolder } from '../platform/paths.ts'
 import { readTextFile } from '../platform/textFiles.ts'
 

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { stat, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { isLocalRepository } from './gitAddress.ts'
 
 /** Whether `url` is a local folder that is not a repository. */

@@ -1,7 +1,7 @@
 // Reads the branches, tags and commits of a Git repository.
 import { tmpdir } from 'node:os'
-import { AppError } from '../../../shared/errors.ts'
-import { MAX_COMMITS, type RepositoryCommit, type RepositoryRefs } from '../../../shared/model/apps/app.ts'
+import { AppError } from '#shared/errors.ts'
+import { MAX_COMMITS, type RepositoryCommit, type RepositoryRefs } from '#shared/model/apps/app.ts'
 import { redactUrl } from './gitAddress.ts'
 import { isPlainFolder, rejectPlainFolder } from './nonGitFolder.ts'
 import { createGitRunner, resolveGitAddress, type GitDeps } from './runGit.ts'

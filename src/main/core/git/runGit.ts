@@ -1,7 +1,7 @@
 // Runs the local git executable without prompts, and converts its failures to application errors.
-import { AppError } from '../../../shared/errors.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import { isProgramMissing, runProcess } from '../platform/processes.ts'
 import {
   gitServerOf,

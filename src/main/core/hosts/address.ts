@@ -1,4 +1,4 @@
-import type { Endpoint } from '../../../shared/model/connection.ts'
+import type { Endpoint } from '#shared/model/connection.ts'
 import { addressOf, hopName } from '../dockerEndpoints/endpoint.ts'
 
 /** Formats a host for display, for example `root@10.20.0.12 through root@10.20.0.11`. */

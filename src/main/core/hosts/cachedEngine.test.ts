@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { fakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeEngine, handshake } from '#testing/engine/fakeEngine.ts'
 import { openLocalConnection } from '../docker/transport/localTransport.ts'
 import { CachedEngine } from './cachedEngine.ts'
 

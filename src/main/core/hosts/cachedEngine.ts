@@ -1,10 +1,10 @@
 // Caches a host's Docker connection, pings it before a use that follows a pause, and reconnects if the ping fails.
 import { setTimeout as pause } from 'node:timers/promises'
-import type { AppError } from '../../../shared/errors.ts'
+import type { AppError } from '#shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { EngineLink } from '../docker/transport/engineTransport.ts'
 import { LazyResource } from './lazyResource.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 
 const PING_TIMEOUT_MS = 4000
 const POLL_INTERVAL_MS = 1000

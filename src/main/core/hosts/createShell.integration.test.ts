@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Shell } from './host.ts'
 import { openHost } from './openHost.ts'
-import { localDeps } from '../../../testing/docker/hostFixture.ts'
+import { localDeps } from '#testing/docker/hostFixture.ts'
 
 let folder = ''
 let shell: Shell

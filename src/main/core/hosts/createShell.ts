@@ -2,7 +2,7 @@
 import type { Readable, Writable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
 import { setTimeout as pause } from 'node:timers/promises'
-import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
+import { raceAgainst } from '#shared/util/raceAgainst.ts'
 import type { Shell, ShellOptions, ShellResult } from './host.ts'
 import { buildShellCommand, PASSWORD_REQUIRED_MARKER, type ShellCommand } from './shellCommand.ts'
 import { skipPreamble } from './skipShellStartupOutput.ts'

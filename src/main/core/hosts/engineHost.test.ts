@@ -1,7 +1,7 @@
 import { hostname, release, tmpdir } from 'node:os'
 import { expect, onTestFinished, test } from 'vitest'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { localDeps } from '../../../testing/docker/hostFixture.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { localDeps } from '#testing/docker/hostFixture.ts'
 import { openHost } from './openHost.ts'
 
 const { signal } = new AbortController()

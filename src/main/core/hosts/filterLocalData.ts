@@ -1,11 +1,6 @@
 import { z } from 'zod'
-import {
-  classifyMount,
-  hostPathOf,
-  isConfigFile,
-  type MountFacts,
-} from '../../../shared/storage/classifyMount.ts'
-import { isHostPath } from '../../../shared/storage/hostPaths.ts'
+import { classifyMount, hostPathOf, isConfigFile, type MountFacts } from '#shared/storage/classifyMount.ts'
+import { isHostPath } from '#shared/storage/hostPaths.ts'
 import { inspectRawVolume } from '../docker/api/volumes.ts'
 import { parseRecord, text } from '../docker/fieldSchemas.ts'
 import { orNull } from '../docker/notFound.ts'

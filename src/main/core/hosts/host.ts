@@ -1,7 +1,7 @@
 // Access to one server's shell and Docker engine. Node connections, setup and backups are built on this.
 import type { Duplex } from 'node:stream'
-import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
-import type { Endpoint, SshAuth } from '../../../shared/model/connection.ts'
+import type { TerminalSize } from '#shared/model/containers/terminal.ts'
+import type { Endpoint, SshAuth } from '#shared/model/connection.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Attempt, PromptUser } from '../dockerEndpoints/transportDeps.ts'
 import type { HostKey } from '../ssh/hostKeys.ts'

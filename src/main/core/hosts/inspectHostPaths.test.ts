@@ -3,11 +3,11 @@ import { chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, w
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { localDeps } from '../../../testing/docker/hostFixture.ts'
+import { AppError } from '#shared/errors.ts'
+import { localDeps } from '#testing/docker/hostFixture.ts'
 import { inspectHostPaths, parseHostPaths } from './inspectHostPaths.ts'
 import { openHost } from './openHost.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
 
 const never = new AbortController().signal
 

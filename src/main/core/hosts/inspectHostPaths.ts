@@ -1,12 +1,12 @@
 // Reads the type, owner and file system of paths on a node. Changes nothing, and needs no container.
-import { MEMORY_FILE_SYSTEM, type HostPathInfo } from '../../../shared/storage/classifyMount.ts'
-import { cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { listOf } from '../../../shared/util/json.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { MEMORY_FILE_SYSTEM, type HostPathInfo } from '#shared/storage/classifyMount.ts'
+import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { listOf } from '#shared/util/json.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { Host } from './host.ts'
 import { runAsRootIfPossible } from './runAsRootIfPossible.ts'
-import { GREP_SYSTEM_FOLDERS } from '../../../shared/storage/systemFolders.ts'
+import { GREP_SYSTEM_FOLDERS } from '#shared/storage/systemFolders.ts'
 
 /** A file server that does not respond blocks `stat`, so each path has its own limit. */
 const PATH_TIMEOUT_SECONDS = 5

@@ -1,8 +1,8 @@
 // Docker keeps advertising the address that a node joined with, even after the server's address has changed.
 import { isIP } from 'node:net'
-import { forceNewCommand } from '../../../shared/actions/cluster.ts'
-import { isWithin } from '../../../shared/network/addresses.ts'
-import type { LostAddress } from '../../../shared/model/swarm/swarm.ts'
+import { forceNewCommand } from '#shared/actions/cluster.ts'
+import { isWithin } from '#shared/network/addresses.ts'
+import type { LostAddress } from '#shared/model/swarm/swarm.ts'
 import type { Host } from './host.ts'
 import { readServerAddresses } from './serverAddresses.ts'
 

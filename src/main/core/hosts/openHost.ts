@@ -1,4 +1,4 @@
-import { assertNever } from '../../../shared/errors.ts'
+import { assertNever } from '#shared/errors.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { OpenHost } from './host.ts'
 import { EngineHost } from './engineHost.ts'

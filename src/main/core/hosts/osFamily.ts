@@ -1,4 +1,4 @@
-import type { MachineFacts } from '../../../shared/model/setup/setup.ts'
+import type { MachineFacts } from '#shared/model/setup/setup.ts'
 
 export type OsFamily = 'debian' | 'fedora' | 'rhel' | 'amazon' | 'alpine' | 'suse' | 'arch' | 'other'
 

@@ -1,6 +1,6 @@
 // Remembers a rejected login or a refused sudo. If either is repeated, a server may ban the client, lock the
 // account or send email to its administrator.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { FAILED_LOGIN_DELAY_MS, isFailedLogin, isInconclusiveAuthFailure } from '../jobs/retryPolicy.ts'
 
 /** A booting server can drop an SSH connection during login, without rejecting the credentials. */

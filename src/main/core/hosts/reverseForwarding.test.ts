@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream'
 import { expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
 import { refusesForwarding } from './reverseForwarding.ts'
 
 const { signal } = new AbortController()

@@ -1,5 +1,5 @@
 // Checks whether a host can connect back to Swarmdeck. SSH reports a busy port and disabled forwarding alike.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { raceAbort } from '../ssh/raceAbort.ts'
 import type { Host } from './host.ts'
 

@@ -1,5 +1,5 @@
 // Runs checks that tell more as root, but also work without it.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { Host, ShellResult } from './host.ts'
 
 /** Returns null if the login cannot use sudo. */

@@ -1,5 +1,5 @@
 // Builds the errors for scripts that failed or could not start.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { ScriptOutput } from './skipShellStartupOutput.ts'
 import { classifySudoError, findSudoReason, REQUIRETTY_HINT, requiresTty } from '../ssh/sudoOutput.ts'
 import { isPasswordExpired, passwordExpiredError } from '../ssh/expiredPassword.ts'

@@ -1,7 +1,7 @@
 // Reads only a server's network addresses, for forms that ask which address to advertise.
-import { AppError } from '../../../shared/errors.ts'
-import type { MachineFacts } from '../../../shared/model/setup/setup.ts'
-import { isInRange } from '../../../shared/network/addresses.ts'
+import { AppError } from '#shared/errors.ts'
+import type { MachineFacts } from '#shared/model/setup/setup.ts'
+import { isInRange } from '#shared/network/addresses.ts'
 import type { Host } from './host.ts'
 import { ScriptLines } from './scriptOutputLines.ts'
 

@@ -5,9 +5,9 @@ import type { Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { startSshServer } from '../../../testing/docker/sshServerFixture.ts'
-import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
-import { hostAt } from '../../../testing/docker/hostFixture.ts'
+import { startSshServer } from '#testing/docker/sshServerFixture.ts'
+import { FakeEngine, handshake } from '#testing/engine/fakeEngine.ts'
+import { hostAt } from '#testing/docker/hostFixture.ts'
 
 const never = new AbortController().signal
 

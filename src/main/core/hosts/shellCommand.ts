@@ -1,7 +1,7 @@
 // Builds the command line that runs a script on a host. The script is sent through stdin, so it never appears
 // in the process list, and any login shell (fish, csh) can start it.
 import { randomBytes } from 'node:crypto'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 
 /**
  * Describes how to start a script. The marker lines separate the script's output from anything that the shell

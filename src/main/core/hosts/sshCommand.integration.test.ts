@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { startSshServer, type SshServer } from '../../../testing/docker/sshServerFixture.ts'
+import { startSshServer, type SshServer } from '#testing/docker/sshServerFixture.ts'
 import type { Host } from './host.ts'
-import { hostAt } from '../../../testing/docker/hostFixture.ts'
+import { hostAt } from '#testing/docker/hostFixture.ts'
 
 const never = new AbortController().signal
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-running-'))

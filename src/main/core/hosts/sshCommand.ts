@@ -1,5 +1,5 @@
 // Starts a script over an SSH channel.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { Channel } from '../ssh/hopClient.ts'
 import type { SshLink } from '../docker/transport/sshTransport.ts'
 import { formatCommandLine, type ShellCommand } from './shellCommand.ts'

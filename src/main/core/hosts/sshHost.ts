@@ -1,8 +1,8 @@
 // An SSH host. Its shell and Docker engine share one connection, which is opened on demand.
 import type { Duplex } from 'node:stream'
-import { AppError } from '../../../shared/errors.ts'
-import type { SshAuth, SshEndpoint } from '../../../shared/model/connection.ts'
-import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SshAuth, SshEndpoint } from '#shared/model/connection.ts'
+import type { TerminalSize } from '#shared/model/containers/terminal.ts'
 import { hopName } from '../dockerEndpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Attempt, PromptUser, TransportDeps } from '../dockerEndpoints/transportDeps.ts'

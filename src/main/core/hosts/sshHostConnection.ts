@@ -1,8 +1,8 @@
 // Manages the scripts, terminals and Docker engine that share one open SSH connection.
 import type { Duplex } from 'node:stream'
-import type { SshEndpoint } from '../../../shared/model/connection.ts'
-import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
-import { AppError } from '../../../shared/errors.ts'
+import type { SshEndpoint } from '#shared/model/connection.ts'
+import type { TerminalSize } from '#shared/model/containers/terminal.ts'
+import { AppError } from '#shared/errors.ts'
 import { runAttempt } from '../docker/connection/connectionAttempt.ts'
 import { hopName } from '../dockerEndpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'

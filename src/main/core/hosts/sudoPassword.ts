@@ -1,7 +1,7 @@
 // Manages the sudo password and limits retries, because wrong passwords can lock the account.
 import { createHmac, randomBytes } from 'node:crypto'
-import { AppError } from '../../../shared/errors.ts'
-import type { Endpoint } from '../../../shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Endpoint } from '#shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
 import { RecentRefusal } from './recentRefusal.ts'

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { findOfficialHelperImage, HELPER_IMAGE } from './helperImage.ts'
 
 it.each([

@@ -1,7 +1,7 @@
 // Picks a small image with a shell for a helper container. To avoid a pull, it prefers a BusyBox or Alpine
 // image that the swarm already has.
 import { z } from 'zod'
-import { pinnedImage } from '../../../shared/imageTags.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
 import type { Engine } from '../docker/engine.ts'
 import { list, numberOrZero, parseRecord, text } from '../docker/fieldSchemas.ts'
 import { listImages } from '../docker/api/images.ts'

@@ -1,7 +1,7 @@
 // Runs `docker load` through the Docker API, and finds its errors.
 import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
-import { getPath, textOf } from '../../../shared/util/json.ts'
+import { getPath, textOf } from '#shared/util/json.ts'
 import type { Engine } from '../docker/engine.ts'
 import { tryParseJson } from '../platform/tryParseJson.ts'
 

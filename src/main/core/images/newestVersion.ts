@@ -1,6 +1,6 @@
 // Parses image tags as versions and finds newer tags of the same variant.
-import type { NewerTag } from '../../../shared/model/containers/image.ts'
-import { compareVersions } from '../../../shared/util/compareVersions.ts'
+import type { NewerTag } from '#shared/model/containers/image.ts'
+import { compareVersions } from '#shared/util/compareVersions.ts'
 
 type UpgradeLevel = NonNullable<NewerTag['step']>
 

@@ -1,5 +1,5 @@
 // Classifies Docker's errors for image pulls and lookups. The two image stores word them differently.
-import { optionFix, type Fix } from '../../../shared/fix.ts'
+import { optionFix, type Fix } from '#shared/fix.ts'
 
 /** The first match wins. For example, a missing platform is also reported as "not found". */
 const FAILURES = [

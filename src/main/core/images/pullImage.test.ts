@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from 'vitest'
-import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 import { pullImage } from './pullImage.ts'
 
 let fake: FakeEngine | undefined

@@ -1,4 +1,4 @@
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import { parseJsonMessages, rawRequest } from '../docker/engineRequest.ts'
 import { getStreamError } from '../docker/streamError.ts'

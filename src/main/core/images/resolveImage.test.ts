@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest'
-import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 import { resolveImage } from './resolveImage.ts'
 
 const digest = `sha256:${'a'.repeat(64)}`

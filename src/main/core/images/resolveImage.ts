@@ -1,8 +1,8 @@
 // Resolves an image to its digest and platforms through the engine, so that every node runs the same image.
 // The Docker CLI does the same before it creates or updates a service.
 import { z } from 'zod'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { runWithTimeout } from '../../../shared/util/withTimeout.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { runWithTimeout } from '#shared/util/withTimeout.ts'
 import type { Engine } from '../docker/engine.ts'
 import { engineRequest } from '../docker/engineRequest.ts'
 import { toFamiliarImage, parseImage } from '../docker/imageReference.ts'

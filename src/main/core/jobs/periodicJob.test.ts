@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { pause } from '../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 import type { Log } from '../deps.ts'
 import { startPeriodicJob, type PeriodicJob } from './periodicJob.ts'
 

@@ -1,7 +1,7 @@
 // Defines which errors are temporary. `AppError.retryable` marks the errors that a retry can fix in any
 // situation, and is public. Each function here adds the errors that are also expected in one situation.
 // A temporary error does not prove that the request had no effect, so retry only idempotent requests.
-import { AppError, type AppErrorData, type ErrorCode } from '../../../shared/errors.ts'
+import { AppError, type AppErrorData, type ErrorCode } from '#shared/errors.ts'
 
 /** An error code, or a group of codes such as `docker.*`. */
 type CodePattern = ErrorCode | `${'docker' | 'swarm' | 'nodeLink'}.*`

@@ -1,5 +1,5 @@
 // Tracks work that quitting would interrupt, so that shutdown can cancel the work and wait for its cleanup.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { watchChanges } from './watchChanges.ts'
 
 export interface RunningWork {

@@ -1,10 +1,10 @@
 // Wraps all handlers for a clean shutdown. During shutdown, new commands are rejected. Streams end before
 // the database closes.
 import { setMaxListeners } from 'node:events'
-import type { Contract } from '../../../shared/contract/defineMethod.ts'
-import type { CoalescedSource, HandlerContext, Handlers } from '../../../shared/contract/index.ts'
-import { findMethod } from '../../../shared/rpc/dispatch.ts'
-import { abortable } from '../../../shared/rpc/flowControl.ts'
+import type { Contract } from '#shared/contract/defineMethod.ts'
+import type { CoalescedSource, HandlerContext, Handlers } from '#shared/contract/index.ts'
+import { findMethod } from '#shared/rpc/dispatch.ts'
+import { abortable } from '#shared/rpc/flowControl.ts'
 import { createShutdownError } from './runningWork.ts'
 
 export interface ShutdownSignals {

@@ -1,6 +1,6 @@
 // Timeouts for Docker operations.
-import { AppError } from '../../../shared/errors.ts'
-import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import { AppError } from '#shared/errors.ts'
+import { MINUTE_MS } from '#shared/util/unitSizes.ts'
 
 /** By default, an operation fails after making no progress for this long. */
 export const STALL_TIMEOUT_MS = 10 * MINUTE_MS

@@ -1,4 +1,4 @@
-import { pause } from '../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 
 interface Schedule {
   /** The delay between the end of an attempt and the start of the next. */

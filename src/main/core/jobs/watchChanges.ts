@@ -1,6 +1,6 @@
 // Converts change notifications and polled values into async streams.
 import { isDeepStrictEqual } from 'node:util'
-import { pause } from '../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 
 /**
  * Yields once at the start and then after each change, until `signal` aborts. It yields at most once per

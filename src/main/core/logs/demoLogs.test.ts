@@ -2,13 +2,13 @@
 import Dockerode from 'dockerode'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { startDemoEngine, type DemoEngine } from '../../../demo/engine.ts'
-import type { LogQuery } from '../../../shared/contract/logs.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { LogItem, LogLine } from '../../../shared/model/containers/logLine.ts'
+import type { LogQuery } from '#shared/contract/logs.ts'
+import { AppError } from '#shared/errors.ts'
+import type { LogItem, LogLine } from '#shared/model/containers/logLine.ts'
 import type { Engine } from '../docker/engine.ts'
 import { readLogs } from './readLogs.ts'
 import { searchHistory } from './searchHistory.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

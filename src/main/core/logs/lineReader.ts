@@ -1,7 +1,7 @@
 // Parses `TIME DETAILS TEXT` frames into lines. Rejoins long lines that Docker split, and truncates them at 1
 // MiB.
-import type { LogLine } from '../../../shared/model/containers/logLine.ts'
-import { NODE_ID_LABEL, SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
+import type { LogLine } from '#shared/model/containers/logLine.ts'
+import { NODE_ID_LABEL, SERVICE_ID_LABEL, TASK_ID_LABEL } from '#shared/util/dockerLabels.ts'
 import type { Frame } from './frameReader.ts'
 
 export type Line = Omit<LogLine, 'seq'>

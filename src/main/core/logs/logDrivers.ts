@@ -1,11 +1,11 @@
 // Detects log drivers whose logs Docker cannot read back, and suggests a fix.
 import { z } from 'zod'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
 import type { Engine } from '../docker/engine.ts'
 import { readInfo, inspectSwarm } from '../docker/api/system.ts'
 import type { LogContext } from './logContext.ts'
-import { isVersionBelow } from '../../../shared/util/compareVersions.ts'
+import { isVersionBelow } from '#shared/util/compareVersions.ts'
 
 export interface LogDriver {
   readonly name: string

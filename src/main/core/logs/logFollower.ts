@@ -4,8 +4,8 @@
 // - They can miss the last lines of a short-lived task.
 // This module therefore also polls the tasks. If lines are missing, it reopens the stream or rereads the
 // task's log.
-import { AppError } from '../../../shared/errors.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { isNotFound } from '../docker/notFound.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
@@ -24,7 +24,7 @@ import {
   type LogContext,
 } from './logContext.ts'
 import type { LineDeduplicator } from './lineDeduplicator.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 import { tryReadLogTail } from './readLogTail.ts'
 
 const TASK_POLL_INTERVAL_MS = 2_000

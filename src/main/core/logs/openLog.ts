@@ -1,7 +1,7 @@
 // Opens one Docker log stream: GET /services/ID/logs, /tasks/ID/logs or /containers/ID/logs.
 import type { IncomingMessage } from 'node:http'
-import { AppError } from '../../../shared/errors.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { requestStream } from '../docker/readRequests.ts'
 import { toSwarmError } from '../docker/swarmError.ts'

@@ -1,8 +1,8 @@
 // Reads log history in time order across tasks. Docker returns a service's lines grouped by node, so each
 // task is read separately and the results are merged.
-import { AppError } from '../../../shared/errors.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { Engine } from '../docker/engine.ts'
 import { hasEnded } from '../state/taskPhase.ts'
 import { MAX_LINE_BYTES, PIECE_BYTES, toSortKey, type Line } from './lineReader.ts'

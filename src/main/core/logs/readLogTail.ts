@@ -1,4 +1,4 @@
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Line } from './lineReader.ts'
 import { openLog, type LogRequest } from './openLog.ts'

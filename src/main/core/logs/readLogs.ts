@@ -1,7 +1,7 @@
 // Reads the logs of services or a task: first the history in time order, then optionally the live lines.
-import type { LogQuery } from '../../../shared/contract/logs.ts'
-import type { LogItem } from '../../../shared/model/containers/logLine.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import type { LogQuery } from '#shared/contract/logs.ts'
+import type { LogItem } from '#shared/model/containers/logLine.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { Engine } from '../docker/engine.ts'
 import { LogFollower, type EngineProvider } from './logFollower.ts'
 import { readHistory, type LogEvent } from './readHistory.ts'

@@ -1,7 +1,7 @@
 // The script that selects log lines on a node. It may print lines that do not match, but never omits or alters one
 // that does.
-import type { LogSearchQuery } from '../../../shared/contract/logs.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import type { LogSearchQuery } from '#shared/contract/logs.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 
 export type SearchCriteria = Pick<LogSearchQuery, 'holds' | 'matchCase'> & { readonly since: string | null }
 

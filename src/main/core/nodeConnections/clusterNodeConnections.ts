@@ -1,9 +1,9 @@
 // Manages the connections to the nodes of one cluster. A route is one method of connecting to a node, such as
 // direct SSH or SSH through a manager.
-import { AppError } from '../../../shared/errors.ts'
-import { isLive, type Endpoint, type SshHop } from '../../../shared/model/connection.ts'
-import type { NodeConnectionInfo, NodeConnectionState } from '../../../shared/model/nodeConnection.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import { isLive, type Endpoint, type SshHop } from '#shared/model/connection.ts'
+import type { NodeConnectionInfo, NodeConnectionState } from '#shared/model/nodeConnection.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 import type { Engine } from '../docker/engine.ts'
 import { getEndpointKey } from '../dockerEndpoints/endpointKey.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'

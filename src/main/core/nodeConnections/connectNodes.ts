@@ -1,5 +1,5 @@
 // Connects to a cluster's nodes automatically whenever the cluster connects or reconnects.
-import { isLive } from '../../../shared/model/connection.ts'
+import { isLive } from '#shared/model/connection.ts'
 import type { AllNodeConnections, LinkedClusters } from './nodeConnectionManager.ts'
 
 /** Returns a function that stops watching. */

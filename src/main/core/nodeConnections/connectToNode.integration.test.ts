@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { endpoint } from '../../../shared/model/connection.ts'
-import { id, never, createThreeNodes, type ThreeNodes } from '../../../testing/docker/threeNodesFixture.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { AppError } from '#shared/errors.ts'
+import { endpoint } from '#shared/model/connection.ts'
+import { id, never, createThreeNodes, type ThreeNodes } from '#testing/docker/threeNodesFixture.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
 import { connectToNode } from './connectToNode.ts'
 
 let fixture: ThreeNodes

@@ -1,12 +1,12 @@
 // Connects to a node by trying each route, such as direct SSH or SSH through a manager, until one works.
-import { AppError, type ErrorCode } from '../../../shared/errors.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
 import { hostAddress } from '../hosts/address.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
 import { inspectNode, type InspectOptions, type NodeInspection } from './inspectNode.ts'
 import { getCredentialsKey, getRouteKey, type RouteCandidate } from './routeCandidates.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 
 export interface ReachedNode {
   readonly candidate: RouteCandidate

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import {
   id,
   never,
@@ -10,8 +10,8 @@ import {
   ssh,
   createThreeNodes,
   type ThreeNodes,
-} from '../../../testing/docker/threeNodesFixture.ts'
-import { sampleNode } from '../../../testing/state/samples.ts'
+} from '#testing/docker/threeNodesFixture.ts'
+import { sampleNode } from '#testing/state/samples.ts'
 
 let fixture: ThreeNodes
 beforeEach(async () => {

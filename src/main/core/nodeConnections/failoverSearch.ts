@@ -1,8 +1,8 @@
 // Finds another manager for a cluster connection whose saved manager is unavailable.
-import { AppError } from '../../../shared/errors.ts'
-import type { UnusableManager } from '../../../shared/model/connection.ts'
-import type { NodeConnectionState } from '../../../shared/model/nodeConnection.ts'
-import { withTimeout, runWithTimeout } from '../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import type { UnusableManager } from '#shared/model/connection.ts'
+import type { NodeConnectionState } from '#shared/model/nodeConnection.ts'
+import { withTimeout, runWithTimeout } from '#shared/util/withTimeout.ts'
 import { readMembership, type SwarmMembership } from '../docker/membership/swarmMembership.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host, OpenHost } from '../hosts/host.ts'

@@ -1,5 +1,5 @@
 // Verifies that a host is the expected node and checks which privileges the user has on it.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { z } from 'zod'
 import type { Engine } from '../docker/engine.ts'
 import { redactSwarmSecrets } from '../docker/redactSecrets.ts'

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { sampleNode } from '../../../testing/state/samples.ts'
+import { AppError } from '#shared/errors.ts'
+import { sampleNode } from '#testing/state/samples.ts'
 import {
   id,
   never,
@@ -8,7 +8,7 @@ import {
   createClusterState,
   createThreeNodes,
   type ThreeNodes,
-} from '../../../testing/docker/threeNodesFixture.ts'
+} from '#testing/docker/threeNodesFixture.ts'
 
 let fixture: ThreeNodes
 beforeEach(async () => {

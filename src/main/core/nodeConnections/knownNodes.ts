@@ -1,8 +1,8 @@
 // Stores a cluster's last known nodes and how each was reached. The list follows the live cluster state.
-import { byName } from '../../../shared/text/naturalSort.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { getNodeAddress, type SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { NodeRoute } from '../../../shared/model/nodeConnection.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import { AppError } from '#shared/errors.ts'
+import { getNodeAddress, type SwarmNode } from '#shared/model/swarm/node.ts'
+import type { NodeRoute } from '#shared/model/nodeConnection.ts'
 import type { NodeConnectionRow, NodeConnectionTable } from './nodeConnectionTable.ts'
 
 /** How long a node that was added during setup may take to appear in the swarm's node list. */

@@ -1,9 +1,9 @@
 // Finds the address at which Swarmdeck connects to each node, from the saved connections. Connects to no node.
 import { lookup } from 'node:dns/promises'
-import { isLive, type Endpoint } from '../../../shared/model/connection.ts'
-import type { NodeAccess } from '../../../shared/model/swarm/node.ts'
-import { isAddress, isInRange } from '../../../shared/network/addresses.ts'
-import { isInLocalVm } from '../../../shared/swarm/capabilities.ts'
+import { isLive, type Endpoint } from '#shared/model/connection.ts'
+import type { NodeAccess } from '#shared/model/swarm/node.ts'
+import { isAddress, isInRange } from '#shared/network/addresses.ts'
+import { isInLocalVm } from '#shared/swarm/capabilities.ts'
 import { bareHost } from '../dockerEndpoints/endpoint.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { resolveSshRoute } from '../ssh/sshRoute.ts'

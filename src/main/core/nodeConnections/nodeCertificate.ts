@@ -1,7 +1,7 @@
 // Reads a node's swarm TLS certificate from the node itself. The private key is never read.
 import { X509Certificate } from 'node:crypto'
-import { AppError } from '../../../shared/errors.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { AppError } from '#shared/errors.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 import type { Shell } from '../hosts/host.ts'
 
 export interface CertificateDates {

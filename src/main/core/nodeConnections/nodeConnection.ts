@@ -1,8 +1,8 @@
 // The connection to a single node. It tries the available routes, such as direct SSH or SSH through a
 // manager, and uses the first route that works. If that route fails later, all routes are tried again.
 import { randomUUID } from 'node:crypto'
-import { AppError } from '../../../shared/errors.ts'
-import type { NodeConnectionState } from '../../../shared/model/nodeConnection.ts'
+import { AppError } from '#shared/errors.ts'
+import type { NodeConnectionState } from '#shared/model/nodeConnection.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { PromptUser, AuthPrompt } from '../dockerEndpoints/transportDeps.ts'
 import type { Host } from '../hosts/host.ts'

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
-import { sampleNode } from '../../../testing/state/samples.ts'
+import { AppError } from '#shared/errors.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import { sampleNode } from '#testing/state/samples.ts'
 import { connectNodes } from './connectNodes.ts'
 import {
   id,
@@ -10,7 +10,7 @@ import {
   ssh,
   createThreeNodes,
   type ThreeNodes,
-} from '../../../testing/docker/threeNodesFixture.ts'
+} from '#testing/docker/threeNodesFixture.ts'
 
 let fixture: ThreeNodes
 beforeEach(async () => {

@@ -1,8 +1,8 @@
 // Manages the node connections of all clusters.
 import { isDeepStrictEqual } from 'node:util'
 import { watchChanges } from '../jobs/watchChanges.ts'
-import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
-import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import type { Endpoint, SshHop } from '#shared/model/connection.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'

@@ -1,8 +1,8 @@
 // Stores node connections in the node_links table. Their secrets are in the secret store (see `owners.node`).
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
-import { nodeRoute, type NodeRoute } from '../../../shared/model/nodeConnection.ts'
+import { endpoint, type Endpoint } from '#shared/model/connection.ts'
+import { nodeRoute, type NodeRoute } from '#shared/model/nodeConnection.ts'
 import { withStoreErrors } from '../store/database.ts'
 import type { KnownNode } from './nodeConnections.ts'
 

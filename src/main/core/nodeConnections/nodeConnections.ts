@@ -1,8 +1,8 @@
 // Discovers, tests and stores connections to individual nodes, for operations that a manager cannot perform.
 // A route is one method of connecting to a node, such as direct SSH or SSH through a manager.
-import type { Endpoint, LinkState, SshHop, UnusableManager } from '../../../shared/model/connection.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
+import type { Endpoint, LinkState, SshHop, UnusableManager } from '#shared/model/connection.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { Host } from '../hosts/host.ts'
 

@@ -1,16 +1,10 @@
 // Tests that commands and secrets reach only the node that they are meant for.
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { AppError } from '../../../shared/errors.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import {
-  createClusterState,
-  createThreeNodes,
-  id,
-  never,
-  ssh,
-} from '../../../testing/docker/threeNodesFixture.ts'
-import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode } from '../../../testing/state/samples.ts'
+import type { AppError } from '#shared/errors.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { createClusterState, createThreeNodes, id, never, ssh } from '#testing/docker/threeNodesFixture.ts'
+import { bodiesByPath, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode } from '#testing/state/samples.ts'
 import { fillMissingSecrets } from '../store/endpointSecrets.ts'
 import { confirmNode, inspectNode } from './inspectNode.ts'
 import type { NoFallbackManagerError } from './nodeConnections.ts'

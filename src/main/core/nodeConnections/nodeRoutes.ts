@@ -1,8 +1,8 @@
 // Works out the possible ways to connect to each node (its routes) from the cluster's connection settings,
 // and describes them for the UI.
-import { AppError } from '../../../shared/errors.ts'
-import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
-import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Endpoint, SshHop } from '#shared/model/connection.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { getOsUsername } from '../ssh/sshConfig.ts'
 import { resolveSshRoute } from '../ssh/sshRoute.ts'

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { bodiesByPath, fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { AppError } from '#shared/errors.ts'
+import { bodiesByPath, fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
 import { readNodeDiskUsage } from './readNodeDiskUsage.ts'
 
 const never = new AbortController().signal

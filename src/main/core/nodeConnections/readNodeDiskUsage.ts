@@ -1,9 +1,9 @@
 // Measures Docker's disk usage on a node. Log sizes come from the shell and everything else from the Docker
 // API.
 import { z } from 'zod'
-import type { NodeDisk } from '../../../shared/model/nodeConnection.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { SERVICE_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
+import type { NodeDisk } from '#shared/model/nodeConnection.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { SERVICE_ID_LABEL } from '#shared/util/dockerLabels.ts'
 import { separateBuildCache } from '../docker/buildCache.ts'
 import { readDiskUsage } from '../docker/diskUsage.ts'
 import { labelMap, list, parseRecord, numberOrZero } from '../docker/fieldSchemas.ts'

@@ -1,14 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type { NodeCertificate } from '../../../shared/model/swarm/swarm.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import {
-  bodiesByPath,
-  errorResponse,
-  fakeEngine,
-  type FakeEngine,
-} from '../../../testing/engine/fakeEngine.ts'
-import { fakeNodeConnections } from '../../../testing/docker/fakeNodeConnections.ts'
+import { AppError } from '#shared/errors.ts'
+import type { NodeCertificate } from '#shared/model/swarm/swarm.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { bodiesByPath, errorResponse, fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { fakeNodeConnections } from '#testing/docker/fakeNodeConnections.ts'
 import { parseCertificateDates } from './nodeCertificate.ts'
 import { readSystemDetails } from './readSystemDetails.ts'
 import { watchCertificates } from './watchCertificates.ts'

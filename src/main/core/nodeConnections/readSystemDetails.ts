@@ -1,9 +1,9 @@
 // Reads a node's system details from Docker and the shell. Unavailable values are null and explained in
 // `notes`.
 import { z } from 'zod'
-import type { AppError } from '../../../shared/errors.ts'
-import type { NodeMachine } from '../../../shared/model/nodeConnection.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import type { AppError } from '#shared/errors.ts'
+import type { NodeMachine } from '#shared/model/nodeConnection.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import { computeClockOffset } from '../hosts/clockOffset.ts'

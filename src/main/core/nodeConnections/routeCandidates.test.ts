@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { endpoint } from '../../../shared/model/connection.ts'
+import { endpoint } from '#shared/model/connection.ts'
 import { hostAddress } from '../hosts/address.ts'
 import {
   getRouteCandidates,

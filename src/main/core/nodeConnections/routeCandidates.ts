@@ -1,8 +1,8 @@
 // Lists the possible routes to a node, in the order in which to try them. A route is one method of
 // connecting: a custom endpoint, the cluster connection itself, direct SSH, or SSH through a manager.
-import type { Endpoint, SshEndpoint, SshHop } from '../../../shared/model/connection.ts'
-import type { NodeRoute } from '../../../shared/model/nodeConnection.ts'
-import { isLoopbackOrUnspecified } from '../../../shared/network/addresses.ts'
+import type { Endpoint, SshEndpoint, SshHop } from '#shared/model/connection.ts'
+import type { NodeRoute } from '#shared/model/nodeConnection.ts'
+import { isLoopbackOrUnspecified } from '#shared/network/addresses.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hopName } from '../dockerEndpoints/endpoint.ts'
 

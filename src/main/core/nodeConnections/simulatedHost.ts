@@ -1,8 +1,8 @@
 // Hosts for a demo connection. One simulated engine serves all nodes, and there are no real servers.
 import { createServer } from 'node:http'
 import { duplexPair } from 'node:stream'
-import { demoNodeHeader } from '../../../shared/swarm/demoNode.ts'
-import { AppError } from '../../../shared/errors.ts'
+import { demoNodeHeader } from '#shared/swarm/demoNode.ts'
+import { AppError } from '#shared/errors.ts'
 import { requestJson } from '../docker/readRequests.ts'
 import { withHeader } from '../docker/transport/dockerClient.ts'
 import type { Engine } from '../docker/engine.ts'

@@ -1,8 +1,8 @@
 // Watches when each node's certificate expires and whether it is signed by the swarm's current root CA.
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
-import { byName } from '../../../shared/text/naturalSort.ts'
-import type { NodeCertificate } from '../../../shared/model/swarm/swarm.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { NodeCertificate } from '#shared/model/swarm/swarm.ts'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'

@@ -1,6 +1,6 @@
 // macOS 15 and later block an app from the local network until the user allows access. A blocked connection
 // fails with EHOSTUNREACH, even though ssh to the same host works in Terminal.
-import { isInRange, isLanAddress } from '../../../shared/network/addresses.ts'
+import { isInRange, isLanAddress } from '#shared/network/addresses.ts'
 
 const HINT =
   'macOS may be blocking access to the local network. In System Settings ▸ Privacy & Security ▸ Local Network, turn on Swarmdeck, or the terminal or editor that started it. Then try again. If access is already allowed, check the address and the VPN.'

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
 import { planSpawn, type Command } from './processes.ts'
 
 /** A browser that fails to start is ignored, because the URL is already printed in the terminal. */

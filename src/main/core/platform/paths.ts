@@ -1,7 +1,7 @@
 // Local path helpers that need `node:path`. The others are in `src/shared/text/localPath.ts`.
 import { homedir } from 'node:os'
 import { posix, win32 } from 'node:path'
-import { cleanTypedPath, toPosixPath } from '../../../shared/text/localPath.ts'
+import { cleanTypedPath, toPosixPath } from '#shared/text/localPath.ts'
 
 const pathModule = (platform: NodeJS.Platform) => (platform === 'win32' ? win32 : posix)
 

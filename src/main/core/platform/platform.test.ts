@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { isAbsoluteLocalPath, toPosixPath, toSocketPath } from '../../../shared/text/localPath.ts'
+import { isAbsoluteLocalPath, toPosixPath, toSocketPath } from '#shared/text/localPath.ts'
 import { archiveMode, isAccessibleToOthers } from './fileModes.ts'
 import { expandPath, isInsideFolder, relativePosixPath } from './paths.ts'
 import { decodeTextFile } from './textFiles.ts'

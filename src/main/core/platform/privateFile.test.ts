@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { expectMode } from '../../../testing/platform/platformFixture.ts'
+import { expectMode } from '#testing/platform/platformFixture.ts'
 import { readPrivateFile } from './privateFile.ts'
 
 let folder: string

@@ -1,6 +1,6 @@
 // Adapts an open WebSocket to an RPC transport. Terminates the socket if it stops responding to pings.
 import type { WebSocket } from 'ws'
-import { TransportListeners, type RpcTransport } from '../../../shared/rpc/transport.ts'
+import { TransportListeners, type RpcTransport } from '#shared/rpc/transport.ts'
 
 export function createSocketTransport(socket: WebSocket, pingIntervalMs = 30_000): RpcTransport {
   const listeners = new TransportListeners()

@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { isOnPath } from '../../../../scripts/lab/debianPackages.ts'
-import { createCertificate } from '../../../testing/alerts/smtpServer.ts'
+import { createCertificate } from '#testing/alerts/smtpServer.ts'
 
 const UNTRUSTED = 'DEPTH_ZERO_SELF_SIGNED_CERT'
 // Only on Linux does a variable select the system's certificates.

@@ -1,7 +1,7 @@
 // Normalizes the encoding and line endings of files that Swarmdeck parses. Not used for files sent to
 // containers.
 import { readFile } from 'node:fs/promises'
-import { decodeUtf16 } from '../../../shared/text/utf16.ts'
+import { decodeUtf16 } from '#shared/text/utf16.ts'
 
 export const normalizeLineEndings = (text: string): string => text.replaceAll(/\r\n?/g, '\n')
 

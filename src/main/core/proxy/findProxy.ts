@@ -1,10 +1,10 @@
 // Finds the swarm's Traefik service and reads its configuration.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { isTraefik, readProxySettings } from '../../../shared/network/proxyService.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { isTraefik, readProxySettings } from '#shared/network/proxyService.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import type { ActionTools } from '../actions/actionTools.ts'
 import { parseGoDuration } from '../compose/load/units.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -19,7 +19,7 @@ import {
   parseTraefikFile,
   parseTraefikEnv,
   type TraefikOptions,
-} from '../../../shared/network/traefikOptions.ts'
+} from '#shared/network/traefikOptions.ts'
 
 const textList = z
   .array(z.string())

@@ -1,13 +1,9 @@
 import { expect, test } from 'vitest'
-import { readAppAddress } from '../../../shared/apps/appAddress.ts'
-import { proxyArgs, proxyImage } from '../../../shared/network/proxyService.ts'
+import { readAppAddress } from '#shared/apps/appAddress.ts'
+import { proxyArgs, proxyImage } from '#shared/network/proxyService.ts'
 import { parseProxyConfig, getRetryMode, routeLabels, withoutRoute } from './traefikLabels.ts'
-import {
-  parseTraefikArgs,
-  parseTraefikFile,
-  parseTraefikEnv,
-} from '../../../shared/network/traefikOptions.ts'
-import { verifiedTraefikLabels } from '../../../testing/apps/verifiedTraefikLabels.ts'
+import { parseTraefikArgs, parseTraefikFile, parseTraefikEnv } from '#shared/network/traefikOptions.ts'
+import { verifiedTraefikLabels } from '#testing/apps/verifiedTraefikLabels.ts'
 
 const settings = { node: 'node1', email: 'ops@example.com', staging: true, redirect: true, domain: '' }
 

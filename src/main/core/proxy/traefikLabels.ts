@@ -6,9 +6,9 @@ import {
   routerLabelPrefix,
   toRouterRule,
   type AppAddress,
-} from '../../../shared/apps/appAddress.ts'
-import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
-import type { TraefikOptions } from '../../../shared/network/traefikOptions.ts'
+} from '#shared/apps/appAddress.ts'
+import { DOMAINS_LABEL } from '#shared/compose/projectDomains.ts'
+import type { TraefikOptions } from '#shared/network/traefikOptions.ts'
 
 /** The parts of the Traefik configuration that affect an app's labels. */
 export interface Proxy {

@@ -1,5 +1,5 @@
 // Waits for an SSH agent that asks the user for approval or to unlock it.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { Attempt } from '../dockerEndpoints/transportDeps.ts'
 import { raceAbort } from './raceAbort.ts'
 

@@ -1,6 +1,6 @@
 // Adapts an SSH channel to a socket for node:http. It buffers writes until the channel is open.
 import { Duplex } from 'node:stream'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { Channel } from './hopClient.ts'
 
 const MAX_STDERR_CHARS = 4096

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { ConnectionBudget } from './connectionBudget.ts'
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }))

@@ -2,8 +2,8 @@
 //
 // `ufw limit` rejects the sixth connection in 30 s. It counts a rejected attempt twice, so even slow retries
 // keep a block alive. If a firewall drops the attempt instead, each retransmitted SYN counts.
-import { AppError } from '../../../shared/errors.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { AppError } from '#shared/errors.ts'
+import { pause } from '#shared/util/pause.ts'
 import type { Attempt } from '../dockerEndpoints/transportDeps.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
 

@@ -1,6 +1,6 @@
 // If an account's password has expired, sshd still authenticates the user, but refuses commands and
 // forwarding. This also applies to key authentication.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 
 export const isPasswordExpired = (stderr: string): boolean =>
   /your password has expired|password change required/i.test(stderr)

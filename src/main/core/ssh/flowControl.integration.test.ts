@@ -4,8 +4,8 @@ import { Duplex, Readable, type Writable } from 'node:stream'
 import { setImmediate as nextTick } from 'node:timers/promises'
 import ssh2, { type ServerChannel } from 'ssh2'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { keyPair } from '../../../testing/docker/keyPairFixture.ts'
-import { getPath } from '../../../shared/util/json.ts'
+import { keyPair } from '#testing/docker/keyPairFixture.ts'
+import { getPath } from '#shared/util/json.ts'
 import { wrapSsh2Client } from './hopClient.ts'
 
 const { signal } = new AbortController()

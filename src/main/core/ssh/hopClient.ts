@@ -1,7 +1,7 @@
 // An authenticated SSH connection, implemented with either ssh2 or the system's ssh.
 import type { Duplex, Readable } from 'node:stream'
 import type { Client, ClientChannel } from 'ssh2'
-import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
+import type { TerminalSize } from '#shared/model/containers/terminal.ts'
 import { FlowControl } from './flowControl.ts'
 
 /**

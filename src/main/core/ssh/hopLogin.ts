@@ -1,7 +1,7 @@
 // Logs in to one hop with ssh2, or with the system's ssh if ssh2 lacks the credentials or algorithms.
 import type { Duplex } from 'node:stream'
 import type { ServerHostKeyAlgorithm } from 'ssh2'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { hopName } from '../dockerEndpoints/endpoint.ts'
 import type { Attempt, PromptUser, TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { expandPath } from '../platform/paths.ts'

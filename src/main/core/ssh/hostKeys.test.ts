@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { isPosix, needs } from '../../../testing/platform/needs.ts'
-import { expectMode } from '../../../testing/platform/platformFixture.ts'
+import { isPosix, needs } from '#testing/platform/needs.ts'
+import { expectMode } from '#testing/platform/platformFixture.ts'
 import {
   parseHostKey,
   readHostKeyRecord,
@@ -14,7 +14,7 @@ import {
   trustHostKey,
   type HostKey,
 } from './hostKeys.ts'
-import { keyPair } from '../../../testing/docker/keyPairFixture.ts'
+import { keyPair } from '#testing/docker/keyPairFixture.ts'
 import { parseKnownHosts } from './knownHosts.ts'
 
 const newKey = (type: 'ed25519' | 'ecdsa' = 'ed25519'): { key: HostKey; line: string } => {

@@ -1,5 +1,5 @@
 // After a restart, the agent on macOS is empty until Apple's ssh unlocks a key with its passphrase from the Keychain.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { runProcess } from '../platform/processes.ts'
 import type { AgentWait } from './agentWait.ts'

@@ -1,7 +1,7 @@
 // If a connection is lost silently, sshd keeps its commands running until TCP times out, which takes 15 minutes
 // or more. Each `docker system dial-stdio` holds about 12 MB, so the next login ends the lost one's sshd process.
-import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { SshSession } from './sshSession.ts'
 
 const TIMEOUT_MS = 30_000

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { keyPair } from '../../../testing/docker/keyPairFixture.ts'
+import { keyPair } from '#testing/docker/keyPairFixture.ts'
 import { openPrivateKey } from './privateKey.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-key-'))

@@ -1,9 +1,9 @@
 // Loads private key files and reports the specific reason if a key cannot be used.
 import { readFile } from 'node:fs/promises'
 import ssh2, { type ParsedKey } from 'ssh2'
-import { AppError } from '../../../shared/errors.ts'
-import { lowerFirst } from '../../../shared/text/strings.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { AppError } from '#shared/errors.ts'
+import { lowerFirst } from '#shared/text/strings.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 
 /**
  * Reads and decrypts a private key (OpenSSH, PEM, or RSA and DSA in version 2 of the PuTTY format).

@@ -1,6 +1,6 @@
 // Runs a ProxyCommand from the SSH config: a local process whose stdin and stdout connect to the SSH server.
 import { setTimeout as pause } from 'node:timers/promises'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { startProcess, stopProcessTree } from '../platform/processes.ts'
 import { hostAndPort } from '../dockerEndpoints/endpoint.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'

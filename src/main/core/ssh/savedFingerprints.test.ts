@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { SshEndpoint } from '../../../shared/model/connection.ts'
+import type { SshEndpoint } from '#shared/model/connection.ts'
 import { findSavedFingerprints } from './savedFingerprints.ts'
 
 const fingerprint = (letter: string): string => `SHA256:${letter.repeat(43)}`

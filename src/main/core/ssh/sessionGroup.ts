@@ -1,7 +1,7 @@
 // Starts commands within sshd's MaxSessions limit. If a connection is full, a command first takes the place of
 // an idle one or waits briefly, and then uses another connection.
-import { AppError } from '../../../shared/errors.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { AppError } from '#shared/errors.ts'
+import { pause } from '#shared/util/pause.ts'
 import { SESSION_RELEASE_MS } from './commandSlots.ts'
 import type { Channel, HopClient } from './hopClient.ts'
 import type { LostLogins } from './lostLogins.ts'

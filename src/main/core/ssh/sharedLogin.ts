@@ -1,6 +1,6 @@
 // The SSH sessions for one route and one set of credentials. Only one login runs at a time, so the user and
 // the SSH agent are asked once.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { Attempt } from '../dockerEndpoints/transportDeps.ts'
 import { raceAbort } from './raceAbort.ts'
 import type { HostKey } from './hostKeys.ts'

@@ -1,5 +1,5 @@
 // Opens channels to Docker's socket before they are needed, because each would cost its request a round trip.
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 import type { Channel, HopClient } from './hopClient.ts'
 
 /** Enough for the first read of a cluster, and for the manager's node connection. */

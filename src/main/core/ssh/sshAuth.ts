@@ -1,8 +1,8 @@
 // Authenticates with one SSH server: chooses which credentials to offer in which order, and explains failures.
 import { basename } from 'node:path'
 import type { AnyAuthMethod, AuthenticationType, ParsedKey, Prompt } from 'ssh2'
-import { AppError, assertNever } from '../../../shared/errors.ts'
-import type { SshHop } from '../../../shared/model/connection.ts'
+import { AppError, assertNever } from '#shared/errors.ts'
+import type { SshHop } from '#shared/model/connection.ts'
 import { expandPath } from '../platform/paths.ts'
 import { AgentKey, matchAgentKeys, type FoundAgent, type NoAgent } from './authAgent.ts'
 import { hopName } from '../dockerEndpoints/endpoint.ts'
@@ -12,7 +12,7 @@ import { openPrivateKey } from './privateKey.ts'
 import { getCustomIdentityFiles, type SshSettings } from './sshSettings.ts'
 import { findSystemSshCredentials } from './systemSsh.ts'
 import type { AgentWait } from './agentWait.ts'
-import { joinNames } from '../../../shared/text/strings.ts'
+import { joinNames } from '#shared/text/strings.ts'
 
 /** Supplies ssh2 with the credentials for one authentication attempt, one at a time. */
 export interface Login {

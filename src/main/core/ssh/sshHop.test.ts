@@ -3,8 +3,8 @@ import { connect } from 'node:net'
 import { Duplex } from 'node:stream'
 import { setImmediate as nextTick } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { getKeyFingerprint, startSshServer } from '../../../testing/docker/sshServerFixture.ts'
+import { AppError } from '#shared/errors.ts'
+import { getKeyFingerprint, startSshServer } from '#testing/docker/sshServerFixture.ts'
 import { logIn, type HopLogin } from './sshHop.ts'
 
 const hop: HopLogin = {

@@ -1,7 +1,7 @@
 // Verifies the host key and authenticates with one SSH server over an already open socket.
 import type { Duplex } from 'node:stream'
 import ssh2, { type AnyAuthMethod, type Client, type ServerHostKeyAlgorithm } from 'ssh2'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { KnownAs } from './sshRoute.ts'
 import { hostAndPort } from '../dockerEndpoints/endpoint.ts'
 import {

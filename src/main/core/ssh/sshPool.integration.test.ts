@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { localDeps } from '../../../testing/docker/hostFixture.ts'
+import { localDeps } from '#testing/docker/hostFixture.ts'
 import {
   endpointAt,
   getKeyFingerprint,
   startSshServer,
   type SshServer,
-} from '../../../testing/docker/sshServerFixture.ts'
+} from '#testing/docker/sshServerFixture.ts'
 import { openHost } from '../hosts/openHost.ts'
 import { getSshPool } from './sshPool.ts'
 

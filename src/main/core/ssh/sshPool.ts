@@ -1,5 +1,5 @@
 // Owns all SSH connections of the app: the logins that callers share, and the budget of each address.
-import type { Endpoint } from '../../../shared/model/connection.ts'
+import type { Endpoint } from '#shared/model/connection.ts'
 import { addressOf } from '../dockerEndpoints/endpoint.ts'
 import { ConnectionBudget } from './connectionBudget.ts'
 import { LostLogins } from './lostLogins.ts'

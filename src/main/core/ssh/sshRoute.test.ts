@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { endpoint } from '../../../shared/model/connection.ts'
+import { endpoint } from '#shared/model/connection.ts'
 import { resolveSshRoute } from './sshRoute.ts'
 
 let home = ''

@@ -1,7 +1,7 @@
 // Resolves the chain of SSH hops that leads to a host. Like ssh, it applies aliases and jump hosts from the
 // user's SSH config.
 import { createHash } from 'node:crypto'
-import { sshAuth, type SshEndpoint, type SshHop } from '../../../shared/model/connection.ts'
+import { sshAuth, type SshEndpoint, type SshHop } from '#shared/model/connection.ts'
 import { parseSshTarget } from '../dockerEndpoints/endpoint.ts'
 import { toKnownHostsName } from './knownHosts.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'

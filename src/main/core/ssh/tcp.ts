@@ -1,7 +1,7 @@
 // Opens the TCP connection to an SSH server and converts socket errors to readable messages.
 import { lookup } from 'node:dns/promises'
 import net from 'node:net'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { localNetworkHint } from '../platform/localNetworkPermission.ts'
 import { hostAndPort } from '../dockerEndpoints/endpoint.ts'
 import type { Attempt } from '../dockerEndpoints/transportDeps.ts'

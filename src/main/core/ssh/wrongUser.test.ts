@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { localDeps } from '../../../testing/docker/hostFixture.ts'
-import { endpointAt, startSshServer } from '../../../testing/docker/sshServerFixture.ts'
+import { localDeps } from '#testing/docker/hostFixture.ts'
+import { endpointAt, startSshServer } from '#testing/docker/sshServerFixture.ts'
 import { openHost } from '../hosts/openHost.ts'
 
 it.for([

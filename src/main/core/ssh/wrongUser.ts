@@ -1,6 +1,6 @@
 // On many cloud images, cloud-init gives root's key a forced command that prints which user to log in as.
 // The login succeeds, but that command replaces every other command.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 
 /** Returns null unless `stdout` contains cloud-init's message. */
 export function findWrongUserError(stdout: string): AppError | null {

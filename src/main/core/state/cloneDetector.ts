@@ -1,6 +1,6 @@
 // A cloned worker has the certificate of its original. The managers accept one session per node, so the two
 // servers keep replacing each other, and the node's address alternates between them.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import type { ClonedNode } from './clusterState.ts'
 
 /** A failover to another interface and back is two changes. */

@@ -1,24 +1,19 @@
 // Tests ClusterFeed against a fake Docker Engine over a real socket.
 import { afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
-import type { ClusterChange } from '../../../shared/state/cluster.ts'
+import type { ClusterChange } from '#shared/state/cluster.ts'
 import { ClusterFeed } from './clusterFeed.ts'
-import {
-  bodiesByPath,
-  errorResponse,
-  fakeEngine,
-  type FakeEngine,
-} from '../../../testing/engine/fakeEngine.ts'
-import { FakeConnection } from '../../../testing/state/fakeConnection.ts'
+import { bodiesByPath, errorResponse, fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { FakeConnection } from '#testing/state/fakeConnection.ts'
 import { summarizeCluster } from './health/clusterSummary.ts'
 import { clusterHealth } from './health/health.ts'
-import { eventually } from '../../../testing/lab/eventually.ts'
-import info from '../../../testing/data/engine/info.json' with { type: 'json' }
-import networks from '../../../testing/data/engine/networks.json' with { type: 'json' }
-import nodes from '../../../testing/data/engine/nodes.json' with { type: 'json' }
-import services from '../../../testing/data/engine/services.json' with { type: 'json' }
-import swarm from '../../../testing/data/engine/swarm.json' with { type: 'json' }
-import tasks from '../../../testing/data/engine/tasks.json' with { type: 'json' }
-import { sleep, startFastClock } from '../../../testing/fastClock.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import info from '#testing/data/engine/info.json' with { type: 'json' }
+import networks from '#testing/data/engine/networks.json' with { type: 'json' }
+import nodes from '#testing/data/engine/nodes.json' with { type: 'json' }
+import services from '#testing/data/engine/services.json' with { type: 'json' }
+import swarm from '#testing/data/engine/swarm.json' with { type: 'json' }
+import tasks from '#testing/data/engine/tasks.json' with { type: 'json' }
+import { sleep, startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

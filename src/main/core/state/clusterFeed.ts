@@ -1,10 +1,10 @@
 // Keeps the state of one cluster up to date for the whole application. The state is read in full on connect,
 // then updated from Docker events and polls. While disconnected, the last state is kept and marked as stale.
-import type { CoalescedSource } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { ClusterChange, SwarmEvent } from '../../../shared/state/cluster.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import type { CoalescedSource } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ClusterChange, SwarmEvent } from '#shared/state/cluster.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import type { Log } from '../deps.ts'
 import type { Engine } from '../docker/engine.ts'
 import { WakeableTimer } from '../jobs/wakeableTimer.ts'

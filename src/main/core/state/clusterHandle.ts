@@ -1,13 +1,13 @@
 // Pairs a cluster's connection with the ClusterFeed that keeps its state up to date. The same feed is used
 // across reconnects and failovers, so clients stay subscribed.
-import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
-import { isOffline } from '../../../shared/state/connectionStatus.ts'
-import type { LostAddress } from '../../../shared/model/swarm/swarm.ts'
+import type { Endpoint, LinkState } from '#shared/model/connection.ts'
+import { isOffline } from '#shared/state/connectionStatus.ts'
+import type { LostAddress } from '#shared/model/swarm/swarm.ts'
 import { EngineConnection } from '../docker/connection/connection.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { ClusterFeed, type FeedOptions } from './clusterFeed.ts'
 import type { ClusterState } from './clusterState.ts'
 import { summarizeCluster, stabilizeConnectionState, type LiveSummary } from './health/clusterSummary.ts'
@@ -18,7 +18,7 @@ import type { Host } from '../hosts/host.ts'
 import { filterLocalData } from '../hosts/filterLocalData.ts'
 import { createManagerAddressCheck } from './managerAddressCheck.ts'
 import { CloneDetector } from './cloneDetector.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import { SwarmConnection, type OtherManagers } from './swarmConnection.ts'
 
 /** Stores a cluster's history for longer than Docker does. */

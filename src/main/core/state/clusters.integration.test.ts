@@ -3,11 +3,11 @@ import { createServer, type Server, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { toSocketPath } from '../../../shared/text/localPath.ts'
-import { connectionDraft, type Connection } from '../../../shared/model/connection.ts'
-import { testApp, type TestApp } from '../../../testing/appFixture.ts'
+import { toSocketPath } from '#shared/text/localPath.ts'
+import { connectionDraft, type Connection } from '#shared/model/connection.ts'
+import { testApp, type TestApp } from '#testing/appFixture.ts'
 import { parseHostKey } from '../ssh/hostKeys.ts'
-import { startSshServer } from '../../../testing/docker/sshServerFixture.ts'
+import { startSshServer } from '#testing/docker/sshServerFixture.ts'
 
 let home: string
 let app: TestApp

@@ -1,18 +1,18 @@
 // Manages all saved connections. Each open connection has a ClusterFeed that keeps its cluster state up to
 // date. A connection opens on first use or through `connectAll`.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type {
   Connection,
   ConnectionDraft,
   ConnectionTest,
   Endpoint,
   LinkState,
-} from '../../../shared/model/connection.ts'
-import type { AdvertisedAddress, BrokenRoute, OverlayTest } from '../../../shared/model/setup/networkTest.ts'
-import type { MountedShare } from '../../../shared/model/data/networkShare.ts'
-import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
-import type { LostAddress } from '../../../shared/model/swarm/swarm.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+} from '#shared/model/connection.ts'
+import type { AdvertisedAddress, BrokenRoute, OverlayTest } from '#shared/model/setup/networkTest.ts'
+import type { MountedShare } from '#shared/model/data/networkShare.ts'
+import type { MonitoredSite } from '#shared/model/apps/site.ts'
+import type { LostAddress } from '#shared/model/swarm/swarm.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { Host } from '../hosts/host.ts'
 import { watchChanges } from '../jobs/watchChanges.ts'
 import { ConnectionList, type ConnectionPatch } from './connectionList.ts'

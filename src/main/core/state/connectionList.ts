@@ -1,8 +1,8 @@
 // Saved connections and their secrets. Names are unique, and a secret is only ever sent to the host and user
 // that it was entered for.
 import { randomUUID } from 'node:crypto'
-import { AppError } from '../../../shared/errors.ts'
-import type { ConnectionDraft, Endpoint, SecretState } from '../../../shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ConnectionDraft, Endpoint, SecretState } from '#shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { getEndpointKey } from '../dockerEndpoints/endpointKey.ts'
 import { hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'

@@ -1,5 +1,5 @@
 // Recognizes Docker's errors for a Raft log (WAL) or snapshot that cannot be read. A restart does not help.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 
 const DAMAGE_PATTERN = /can't initialize raft node: .*(?:\bWAL\b|\bsnap: |unable to decrypt)/
 /** These errors name a system call on a file. The disk or its mount is at fault, and the state may be intact. */

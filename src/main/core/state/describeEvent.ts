@@ -1,8 +1,8 @@
 // Builds the display text and severity of a swarm event, such as "removed from the swarm".
-import { assertNever } from '../../../shared/errors.ts'
-import { isBuiltImage } from '../../../shared/apps/localImages.ts'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import { withoutDigest } from '../../../shared/text/strings.ts'
+import { assertNever } from '#shared/errors.ts'
+import { isBuiltImage } from '#shared/apps/localImages.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
 
 type Description = Pick<SwarmEvent, 'text' | 'tone'>
 type Attributes = Readonly<Record<string, string>>

@@ -1,6 +1,6 @@
 // Docker reports temporary swarm errors while it stops or starts. Swarmdeck shows such an error only if it
 // lasts longer than a restart would.
-import { AppError, type ErrorCode } from '../../../shared/errors.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
 
 /**
  * For this long, swarm errors are assumed to be caused by a Docker restart. A stopping daemon can report "not

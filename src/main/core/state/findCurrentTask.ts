@@ -1,5 +1,5 @@
 // Finds the replacement of a task, because Swarm replaces tasks instead of restarting them.
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 
 /**
  * Returns the task if it is still running. For a stopped task, returns its running replacement. Falls back to

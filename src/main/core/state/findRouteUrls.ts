@@ -1,7 +1,7 @@
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { isTraefik } from '../../../shared/network/proxyService.ts'
-import { breaksRouter, findRouteProblems } from '../../../shared/network/routeProblems.ts'
-import { findRoutes } from '../../../shared/network/siteCheckUrls.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { isTraefik } from '#shared/network/proxyService.ts'
+import { breaksRouter, findRouteProblems } from '#shared/network/routeProblems.ts'
+import { findRoutes } from '#shared/network/siteCheckUrls.ts'
 import type { ClusterState } from './clusterState.ts'
 
 /** Returns the URLs of the services' Traefik routes, except routes that cannot work. */

@@ -1,4 +1,4 @@
-import { memoize } from '../../../shared/util/memoize.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import type { ClusterState } from './clusterState.ts'
 
 /** Returns the IDs of the nodes on which the service has a running task. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { isLeaderless, retryDuringElection } from './leaderElection.ts'
 import { toSwarmError } from '../docker/swarmError.ts'
 

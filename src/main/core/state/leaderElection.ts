@@ -1,7 +1,7 @@
 // Managers do not respond during a leader election. These helpers detect that and wait for it.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { retry } from '../jobs/waitUntil.ts'
-import { runWithTimeout } from '../../../shared/util/withTimeout.ts'
+import { runWithTimeout } from '#shared/util/withTimeout.ts'
 
 /** This is long because managers can stall for 90 s after a new manager joins (Docker 20.10, busy host). */
 const ELECTION_TIMEOUT_MS = 120_000

@@ -1,6 +1,6 @@
 // Checks whether the connected manager's IP address has changed. A ready node proves that the address works, so
 // the check runs only without one, and once for each connection.
-import type { LostAddress } from '../../../shared/model/swarm/swarm.ts'
+import type { LostAddress } from '#shared/model/swarm/swarm.ts'
 import { isSameNetwork } from '../hosts/lostAddress.ts'
 import type { ClusterState } from './clusterState.ts'
 

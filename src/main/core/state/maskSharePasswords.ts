@@ -1,6 +1,6 @@
 // Raw Docker objects contain the passwords of CIFS mounts, which must never be displayed.
 import { z } from 'zod'
-import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
+import { maskOptions } from '#shared/storage/volumeOptions.ts'
 
 const driver = z.looseObject({ Options: z.record(z.string(), z.string()).nullish() })
 

@@ -1,8 +1,8 @@
 import { afterEach, beforeAll, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeEngine, type FakeEngine, type FakeResponse } from '#testing/engine/fakeEngine.ts'
 import { lacksOverlays, explainOverlayError } from './overlayCheck.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -5,7 +5,7 @@
 // nodes.
 // Fix: restart Docker. Joining another swarm does not help.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import { readMembership } from '../docker/membership/swarmMembership.ts'
 import { listNetworks } from './read/networks.ts'

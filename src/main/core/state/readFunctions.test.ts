@@ -1,17 +1,12 @@
 // Tests the requests and error handling of the read functions, against a fake engine over a real socket.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { readPastEvents } from './read/events.ts'
-import {
-  bodiesByPath,
-  errorResponse,
-  fakeEngine,
-  type FakeEngine,
-} from '../../../testing/engine/fakeEngine.ts'
+import { bodiesByPath, errorResponse, fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 import { getNode, listNodes } from './read/nodes.ts'
-import events from '../../../testing/data/engine/events.json' with { type: 'json' }
-import nodes from '../../../testing/data/engine/nodes.json' with { type: 'json' }
-import services from '../../../testing/data/engine/services.json' with { type: 'json' }
-import tasks from '../../../testing/data/engine/tasks.json' with { type: 'json' }
+import events from '#testing/data/engine/events.json' with { type: 'json' }
+import nodes from '#testing/data/engine/nodes.json' with { type: 'json' }
+import services from '#testing/data/engine/services.json' with { type: 'json' }
+import tasks from '#testing/data/engine/tasks.json' with { type: 'json' }
 import { normalizeService } from './records/serviceRecord.ts'
 import { getService } from './read/services.ts'
 import { getStack } from './stacks.ts'

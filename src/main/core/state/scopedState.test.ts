@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { stub } from '../../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import { getStateForCaller } from './scopedState.ts'
 
 const byId = <T extends { id: string }>(...all: T[]) => new Map(all.map((each) => [each.id, each]))

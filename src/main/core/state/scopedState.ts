@@ -1,10 +1,10 @@
 // Filters the cluster state for an access token that is limited to some stacks. The result contains all
 // nodes, but only the services, tasks and networks of those stacks.
-import type { Caller, CoalescedSource } from '../../../shared/contract/index.ts'
-import type { ClusterChange } from '../../../shared/state/cluster.ts'
-import { volumeNames } from '../../../shared/model/swarm/service.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
-import { isInStackScope, type TokenStackScope } from '../../../shared/access/stackScope.ts'
+import type { Caller, CoalescedSource } from '#shared/contract/index.ts'
+import type { ClusterChange } from '#shared/state/cluster.ts'
+import { volumeNames } from '#shared/model/swarm/service.ts'
+import { memoize } from '#shared/util/memoize.ts'
+import { isInStackScope, type TokenStackScope } from '#shared/access/stackScope.ts'
 import type { ClusterFeed } from './clusterFeed.ts'
 import type { ClusterState } from './clusterState.ts'
 import { streamClusterChanges } from './feed/streamClusterChanges.ts'

@@ -1,9 +1,9 @@
 // Tracks sessions on a cluster, such as terminals and port forwards. A session is closed when its connection
 // is removed or becomes read-only. The audit log records the user, target and time of each session, but never
 // the data that passes through it.
-import { AppError } from '../../../shared/errors.ts'
-import type { Caller } from '../../../shared/contract/index.ts'
-import type { Connection } from '../../../shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import type { Connection } from '#shared/model/connection.ts'
 import { watchChanges } from '../jobs/watchChanges.ts'
 import type { AuditLog } from '../store/auditLog.ts'
 

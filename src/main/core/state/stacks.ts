@@ -1,12 +1,12 @@
 // Groups services and networks by the label com.docker.stack.namespace. The Docker API has no stack objects.
-import { byName } from '../../../shared/text/naturalSort.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { StackSummary } from '../../../shared/contract/stacks.ts'
-import type { Network } from '../../../shared/model/swarm/network.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { HealthReason } from '../../../shared/state/cluster.ts'
-import { findDeployProblem } from '../../../shared/state/deployProblem.ts'
-import { stackTotals } from '../../../shared/swarm/stackTotals.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StackSummary } from '#shared/contract/stacks.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { HealthReason } from '#shared/state/cluster.ts'
+import { findDeployProblem } from '#shared/state/deployProblem.ts'
+import { stackTotals } from '#shared/swarm/stackTotals.ts'
 
 /** Sorted by name. */
 export function listStacks(

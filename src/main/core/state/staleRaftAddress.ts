@@ -1,5 +1,5 @@
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { OldAddress } from '../../../shared/model/swarm/swarm.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { OldAddress } from '#shared/model/swarm/swarm.ts'
 import { hostOf, joinHostPort, portOf } from '../docker/membership/savedSwarmAddresses.ts'
 
 const placeholderHosts: ReadonlySet<string> = new Set(['', '0.0.0.0', '::', '127.0.0.1', '::1'])

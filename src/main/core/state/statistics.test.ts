@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { sampleNetwork } from '../../../testing/shared/samples.ts'
+import { sampleNetwork } from '#testing/shared/samples.ts'
 import { emptyClusterState } from './clusterState.ts'
 import { summarizeCluster } from './health/clusterSummary.ts'
 import {
@@ -9,7 +9,7 @@ import {
   sampleService,
   sampleState,
   sampleTask,
-} from '../../../testing/state/samples.ts'
+} from '#testing/state/samples.ts'
 import { clusterStatistics } from './statistics.ts'
 
 const state = sampleState({

@@ -1,8 +1,8 @@
 // Cluster totals, computed from the cluster state.
-import { isJob } from '../../../shared/model/swarm/service.ts'
-import type { ClusterStatistics } from '../../../shared/state/cluster.ts'
+import { isJob } from '#shared/model/swarm/service.ts'
+import type { ClusterStatistics } from '#shared/state/cluster.ts'
 import type { ClusterState } from './clusterState.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import { stackNames } from './stacks.ts'
 
 /** Tasks of job services are included in the task totals, but not in the replica totals. */

@@ -1,7 +1,7 @@
 // Failover and failback, with fake timers and fake connections.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { endpoint, type Endpoint, type LinkState } from '../../../shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import { endpoint, type Endpoint, type LinkState } from '#shared/model/connection.ts'
 import type { Engine } from '../docker/engine.ts'
 import { NoFallbackManagerError, type FallbackManager } from '../nodeConnections/nodeConnections.ts'
 import { SwarmConnection, type ManagerConnection } from './swarmConnection.ts'

@@ -1,8 +1,8 @@
 // Manages the connection to a swarm. It normally uses the manager at the address that the user saved (the
 // "saved manager"). While that manager is down, the connection fails over to another manager.
 import { isDeepStrictEqual } from 'node:util'
-import type { AppError, AppErrorData } from '../../../shared/errors.ts'
-import type { Endpoint, LinkState, UnusableManager } from '../../../shared/model/connection.ts'
+import type { AppError, AppErrorData } from '#shared/errors.ts'
+import type { Endpoint, LinkState, UnusableManager } from '#shared/model/connection.ts'
 import type { EngineConnection } from '../docker/connection/connection.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
@@ -11,7 +11,7 @@ import { waitUntilReady } from '../docker/connection/waitUntilReady.ts'
 import { hostAddress } from '../hosts/address.ts'
 import { NoFallbackManagerError, type FallbackManager } from '../nodeConnections/nodeConnections.ts'
 import { mayIndicateRestart, restartingError, RESTART_GRACE_MS } from './engineRestart.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 
 export type ManagerConnection = Pick<
   EngineConnection,

@@ -1,5 +1,5 @@
 // Sorts a service's tasks and identifies their slots.
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 
 /** Identifies the task's slot. In a global service, the node acts as the slot. */
 export const getSlotKey = (task: Pick<Task, 'serviceId' | 'slot' | 'nodeId'>): string =>

@@ -1,6 +1,6 @@
 // Derives a task's display phase from its current and desired state.
-import { assertNever } from '../../../shared/errors.ts'
-import type { TaskPhase, TaskState } from '../../../shared/model/swarm/task.ts'
+import { assertNever } from '#shared/errors.ts'
+import type { TaskPhase, TaskState } from '#shared/model/swarm/task.ts'
 
 /** Desired states that mean the task is being shut down. */
 const SHUTDOWN_STATES: ReadonlySet<TaskState> = new Set<TaskState>(['shutdown', 'remove', 'orphaned'])

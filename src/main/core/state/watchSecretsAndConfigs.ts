@@ -1,12 +1,12 @@
 // Streams the list of a cluster's secrets or configs. The list includes the services that use each item, so
 // it is also refreshed when a service changes.
 import { isDeepStrictEqual } from 'node:util'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import type { ObjectKind, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import type { ObjectKind, SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
 import type { Engine } from '../docker/engine.ts'
 import { WakeableTimer } from '../jobs/wakeableTimer.ts'
 import { listObjects } from './read/secretsAndConfigs.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 
 interface Feed {
   onEvent(listener: (event: SwarmEvent | null) => void): () => void

@@ -1,5 +1,5 @@
-import type { Caller } from '../../../shared/contract/index.ts'
-import type { AuditEntry } from '../../../shared/model/audit.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import type { AuditEntry } from '#shared/model/audit.ts'
 import type { AuditLog } from './auditLog.ts'
 
 /** Records a change that has no Docker command. Its outcome defaults to `done`. Returns the entry's ID. */

@@ -8,7 +8,7 @@ import {
   type AppBuild,
   type AppCommits,
   type BuildLine,
-} from '../../../shared/model/apps/app.ts'
+} from '#shared/model/apps/app.ts'
 import { withStoreErrors } from './database.ts'
 
 /** All methods throw AppError `store.failed` on SQLite errors. */

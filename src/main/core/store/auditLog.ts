@@ -1,14 +1,14 @@
 // The audit log records each action with its user, command line and outcome.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { maskSecrets } from '../../../shared/access/mayBeSecret.ts'
+import { maskSecrets } from '#shared/access/mayBeSecret.ts'
 import {
   auditEntry,
   searchedFields,
   type AuditEntry,
   type SearchedEntry,
   type SwarmWrite,
-} from '../../../shared/model/audit.ts'
+} from '#shared/model/audit.ts'
 import type { Log } from '../deps.ts'
 import { withStoreErrors } from './database.ts'
 import { createInstanceId, hasInstanceExited } from './processInstance.ts'

@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { gunzipSync } from 'node:zlib'
 import { expect, it, onTestFinished } from 'vitest'
-import { firstOf } from '../../../shared/util/streams.ts'
-import { openInstance } from '../../../testing/alwaysOnHost/hostFixture.ts'
+import { firstOf } from '#shared/util/streams.ts'
+import { openInstance } from '#testing/alwaysOnHost/hostFixture.ts'
 
 /** @param sql changes the released database before it is migrated */
 async function openReleased(name: string, sql = '') {

@@ -3,7 +3,7 @@
 // the work. If that process exits, another process soon takes over.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import type { AppError } from '../../../shared/errors.ts'
+import type { AppError } from '#shared/errors.ts'
 import type { Log } from '../deps.ts'
 import { startPeriodicJob } from '../jobs/periodicJob.ts'
 import { explainWriteError, withStoreErrors } from './database.ts'

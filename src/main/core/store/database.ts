@@ -4,8 +4,8 @@ import { chmodSync, closeSync, existsSync, mkdirSync, openSync, readdirSync, sta
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import type { ZodType } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { AppError } from '#shared/errors.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import { migrate, readVersion, schemaVersion } from './migrations.ts'
 
 const fileName = 'swarmdeck.db'

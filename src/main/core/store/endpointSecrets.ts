@@ -1,12 +1,6 @@
 // Separates passwords and passphrases from the endpoint that they belong to.
-import { assertNever } from '../../../shared/errors.ts'
-import {
-  SUDO_HOP,
-  withSecret,
-  type Endpoint,
-  type SshAuth,
-  type SshHop,
-} from '../../../shared/model/connection.ts'
+import { assertNever } from '#shared/errors.ts'
+import { SUDO_HOP, withSecret, type Endpoint, type SshAuth, type SshHop } from '#shared/model/connection.ts'
 
 /** The password or passphrase for each SSH hop. Index 0 is the target host, followed by the jump hosts in order. */
 export interface EndpointSecrets {

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { z } from 'zod'
-import { DAY_MS } from '../../../shared/util/unitSizes.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
 import { tryParseJson } from '../platform/tryParseJson.ts'
 
 export interface ImageRegistry {

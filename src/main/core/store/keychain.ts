@@ -1,7 +1,7 @@
 // Encrypts secrets with the OS keychain, if a secure keychain is available. Electron's `safeStorage` is
 // injected, so that this module can be tested without Electron.
 import type { AppDeps, SecretStore } from '../deps.ts'
-import { waitAtMost } from '../../../shared/util/withTimeout.ts'
+import { waitAtMost } from '#shared/util/withTimeout.ts'
 
 /** These calls work only after the app is ready, and on Linux they wait until the keyring is unlocked. */
 interface AsyncSafeStorage {

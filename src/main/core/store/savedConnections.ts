@@ -1,8 +1,8 @@
 // Endpoints are stored as JSON without their secrets, which are encrypted in a separate table.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import { endpoint, type Endpoint } from '#shared/model/connection.ts'
 import { withStoreErrors } from './database.ts'
 
 export interface SavedConnection {

@@ -4,7 +4,7 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { fillMissingSecrets, findStaleSecretHops, hopsOf } from './endpointSecrets.ts'
-import { SUDO_HOP, type Endpoint, type SecretState } from '../../../shared/model/connection.ts'
+import { SUDO_HOP, type Endpoint, type SecretState } from '#shared/model/connection.ts'
 import type { Log, SecretStore } from '../deps.ts'
 import type { EndpointSecrets } from './endpointSecrets.ts'
 import { withStoreErrors } from './database.ts'

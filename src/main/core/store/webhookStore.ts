@@ -1,6 +1,6 @@
 // Stores each cluster's webhook URL and the last delivery per repository. The signing secret is stored separately.
 import type { DatabaseSync } from 'node:sqlite'
-import { webhookDelivery, type WebhookDelivery } from '../../../shared/model/apps/webhook.ts'
+import { webhookDelivery, type WebhookDelivery } from '#shared/model/apps/webhook.ts'
 import { withStoreErrors } from './database.ts'
 
 /** All methods throw AppError `store.failed` on SQLite errors. */

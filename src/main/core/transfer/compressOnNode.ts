@@ -1,7 +1,7 @@
 // Compresses data on the node before it is sent over SSH. The output of the node's Docker CLI is piped into
 // zstd or gzip.
-import { AppError } from '../../../shared/errors.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import { execStream } from '../docker/containerExec.ts'
 import type { Host, Shell } from '../hosts/host.ts'
 import { decompressStream, gunzipStream, batchChunks } from './compression.ts'

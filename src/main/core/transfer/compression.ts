@@ -3,7 +3,7 @@ import type { Hash } from 'node:crypto'
 import { addAbortSignal, type Transform } from 'node:stream'
 import { finished, pipeline } from 'node:stream/promises'
 import { constants, createGunzip, createGzip, createZstdCompress, createZstdDecompress } from 'node:zlib'
-import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
+import { raceAgainst } from '#shared/util/raceAgainst.ts'
 
 type Bytes = AsyncIterable<Uint8Array>
 

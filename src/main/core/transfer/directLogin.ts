@@ -1,13 +1,13 @@
 // Logs the target in to the source's sshd with a throwaway key. The key is created on the target, and is removed
 // from both nodes as soon as the login has been tried. The login stays open as an OpenSSH control master.
 import { PassThrough } from 'node:stream'
-import { shellLine, shellQuote } from '../../../shared/text/shellQuote.ts'
+import { shellLine, shellQuote } from '#shared/text/shellQuote.ts'
 import { AUTHORIZED_KEYS_FUNCTIONS } from '../hosts/authorizedKeys.ts'
 import type { Shell, ShellOptions } from '../hosts/host.ts'
 import type { HostKey } from '../ssh/hostKeys.ts'
 import type { NodeCli } from './nodeCli.ts'
 import { onExit, readerCommand, TEMP_PREFIX, WAITING_LINE, type NodePipe } from './nodePipe.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 
 const KEY_LIFETIME_SECONDS = 120
 /** An unused login ends after this time, for example if Swarmdeck has crashed. */

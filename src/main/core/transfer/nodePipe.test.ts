@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
 import { loginCommands } from './directLogin.ts'
 import { readerCommand, runNodePipe, TEMP_PREFIX, WAITING_LINE } from './nodePipe.ts'
 

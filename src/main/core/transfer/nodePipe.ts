@@ -1,7 +1,7 @@
 // Pipes data without Swarmdeck. The source writes to a FIFO in a private folder, and the target runs the reader
 // of that FIFO, either over SSH or on the same node.
 import { randomBytes } from 'node:crypto'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 import { brokenPipeError, printInput, ScriptReports, type NodeCli, type NodeCommand } from './nodeCli.ts'
 import type { PipeOptions, PipeResult } from './pipe.ts'
 

@@ -1,5 +1,5 @@
 // The types that all routes of a transfer share.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import type { Host } from '../hosts/host.ts'
 
 export type TransferNode = Pick<SwarmNode, 'id' | 'hostname' | 'address'>

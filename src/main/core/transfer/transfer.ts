@@ -1,8 +1,8 @@
 // Pipes data from a command on one node to a command on another. The target pulls the data over SSH if it can.
 // Otherwise, Swarmdeck relays it.
 import { isIP } from 'node:net'
-import { isLoopbackOrUnspecified } from '../../../shared/network/addresses.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
+import { isLoopbackOrUnspecified } from '#shared/network/addresses.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 import { stallError, STALL_TIMEOUT_MS } from '../jobs/timeouts.ts'
 import type { Host } from '../hosts/host.ts'
 import { logIn, loginCommands, logoutScript, type LoginFailure, type LoginOptions } from './directLogin.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { stub } from '../../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import { checkSource } from './sourceAccess.ts'
 
 const swarms = { get: (connectionId: string) => `swarm-${connectionId}` }

@@ -1,16 +1,11 @@
 // Creates, lists and revokes the named access tokens for the browser host.
-import {
-  highestRole,
-  type FindRequirement,
-  type Role,
-  type ResourceKind,
-} from '../../../shared/access/access.ts'
-import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { OwnedRule, Person } from '../../../shared/model/person.ts'
-import type { TokenStackScope, StackResources } from '../../../shared/access/stackScope.ts'
-import type { Core } from '../../core/core.ts'
-import { owners } from '../../core/store/secrets.ts'
+import { highestRole, type FindRequirement, type Role, type ResourceKind } from '#shared/access/access.ts'
+import type { Caller, Handlers } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { OwnedRule, Person } from '#shared/model/person.ts'
+import type { TokenStackScope, StackResources } from '#shared/access/stackScope.ts'
+import type { Core } from '#core/core.ts'
+import { owners } from '#core/store/secrets.ts'
 import { checkSource, type FindSourceOwners } from './sourceAccess.ts'
 import { createStackScope, type StackScopeDeps } from './stackScope.ts'
 import { TokenStore } from './tokenStore.ts'

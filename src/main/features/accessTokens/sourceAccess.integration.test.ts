@@ -4,19 +4,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { startDemoEngine } from '../../../demo/engine.ts'
-import { contract, type Client } from '../../../shared/contract/index.ts'
-import { localClient } from '../../../shared/rpc/localClient.ts'
+import { contract, type Client } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
 import {
   createLabeledApp,
   first,
   runToEnd,
   startMarkedApp,
   type MarkedApp,
-} from '../../../testing/access/markedApp.ts'
-import { NIGHTLY } from '../../../testing/access/methodInputs.ts'
-import { testApp } from '../../../testing/appFixture.ts'
-import { TestRepository } from '../../../testing/stacks/repositoryFixture.ts'
-import { openDatabase } from '../../core/store/database.ts'
+} from '#testing/access/markedApp.ts'
+import { NIGHTLY } from '#testing/access/methodInputs.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
+import { openDatabase } from '#core/store/database.ts'
 
 let app: MarkedApp
 beforeAll(async () => {

@@ -1,9 +1,9 @@
 // Decides whether a token may name a repository or a stack revision in a request.
-import type { SourceReference } from '../../../shared/access/access.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { Person } from '../../../shared/model/person.ts'
-import { isLocalRepository, localRepositoryError } from '../../core/git/gitAddress.ts'
-import type { SwarmIdStore } from '../../core/store/swarmIdStore.ts'
+import type { SourceReference } from '#shared/access/access.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Person } from '#shared/model/person.ts'
+import { isLocalRepository, localRepositoryError } from '#core/git/gitAddress.ts'
+import type { SwarmIdStore } from '#core/store/swarmIdStore.ts'
 
 /** The stack or app that was deployed from a source. `stack` is null for an app. */
 type SourceOwner = { readonly swarmId: string; readonly stack: string | null } | 'everyone'

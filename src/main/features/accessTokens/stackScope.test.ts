@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest'
-import type { StackResource } from '../../../shared/access/stackScope.ts'
-import type { AppError } from '../../../shared/errors.ts'
-import { bodiesByPath, errorResponse, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
-import { stub } from '../../../testing/stub.ts'
+import type { StackResource } from '#shared/access/stackScope.ts'
+import type { AppError } from '#shared/errors.ts'
+import { bodiesByPath, errorResponse, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { rawService, rawTask } from '#testing/engine/swarmObjects.ts'
+import { stub } from '#testing/stub.ts'
 import { createStackScope } from './stackScope.ts'
 
 const signal = new AbortController().signal

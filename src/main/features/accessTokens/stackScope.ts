@@ -1,8 +1,8 @@
 // Decides which services, tasks, secrets, configs, networks and volumes a stack-scoped token can access.
-import type { ResourceKind } from '../../../shared/access/access.ts'
-import { AppError, assertNever } from '../../../shared/errors.ts'
-import type { Volume } from '../../../shared/model/data/volume.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
+import type { ResourceKind } from '#shared/access/access.ts'
+import { AppError, assertNever } from '#shared/errors.ts'
+import type { Volume } from '#shared/model/data/volume.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import {
   isInStackScope,
   canUseResource,
@@ -11,16 +11,16 @@ import {
   type TokenStackScope,
   type StackResource,
   type StackResources,
-} from '../../../shared/access/stackScope.ts'
-import type { Clusters } from '../../core/state/clusters.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { listNetworks } from '../../core/state/read/networks.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { normalizeTask } from '../../core/state/records/taskRecord.ts'
-import { inspectService } from '../../core/state/read/services.ts'
-import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
+} from '#shared/access/stackScope.ts'
+import type { Clusters } from '#core/state/clusters.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { listNetworks } from '#core/state/read/networks.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
+import { normalizeTask } from '#core/state/records/taskRecord.ts'
+import { inspectService } from '#core/state/read/services.ts'
+import { listObjects } from '#core/state/read/secretsAndConfigs.ts'
 import { readRawTask } from '../tasks/index.ts'
-import { orNull } from '../../core/docker/notFound.ts'
+import { orNull } from '#core/docker/notFound.ts'
 
 export interface StackScopeDeps {
   readonly clusters: Pick<Clusters, 'engine' | 'get' | 'snapshot'>

@@ -1,9 +1,9 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import { toExit, updateExits, noExits, type Exit } from '../../core/state/health/restarts.ts'
-import { sampleService, sampleTask } from '../../../testing/state/samples.ts'
-import { openMemoryDatabase } from '../../core/store/database.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { toExit, updateExits, noExits, type Exit } from '#core/state/health/restarts.ts'
+import { sampleService, sampleTask } from '#testing/state/samples.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
 import { createActivityStore, type ActivityStore } from './activityStore.ts'
 
 const now = Date.now()

@@ -2,11 +2,11 @@
 // Entries have stable keys, so they are stored once even if several processes report them.
 import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
 import { z } from 'zod'
-import type { MetricsHistory } from '../../../shared/model/metrics.ts'
-import { swarmEvent, type SwarmEvent } from '../../../shared/state/cluster.ts'
-import { DAY_MS } from '../../../shared/util/unitSizes.ts'
-import { MAX_EXITS, noExits, type Exit, type Exits } from '../../core/state/health/restarts.ts'
-import { withStoreErrors } from '../../core/store/database.ts'
+import type { MetricsHistory } from '#shared/model/metrics.ts'
+import { swarmEvent, type SwarmEvent } from '#shared/state/cluster.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
+import { MAX_EXITS, noExits, type Exit, type Exits } from '#core/state/health/restarts.ts'
+import { withStoreErrors } from '#core/store/database.ts'
 import { toExitEvent } from './exitEvent.ts'
 import { isHelperEvent } from './temporaryEvents.ts'
 

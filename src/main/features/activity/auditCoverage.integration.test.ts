@@ -1,16 +1,11 @@
 // Calls every command of the contract, and compares the database before and after it.
 import { beforeAll, expect, test } from 'vitest'
-import { toAuditSentence } from '../../../shared/actions/auditSentence.ts'
-import type { Contract } from '../../../shared/contract/defineMethod.ts'
-import { contract } from '../../../shared/contract/index.ts'
-import { getAdminInputs } from '../../../testing/access/adminInputs.ts'
-import {
-  blockOtherServers,
-  findTarget,
-  startMarkedApp,
-  type MarkedApp,
-} from '../../../testing/access/markedApp.ts'
-import { getMethodInputs, type Inputs } from '../../../testing/access/methodInputs.ts'
+import { toAuditSentence } from '#shared/actions/auditSentence.ts'
+import type { Contract } from '#shared/contract/defineMethod.ts'
+import { contract } from '#shared/contract/index.ts'
+import { getAdminInputs } from '#testing/access/adminInputs.ts'
+import { blockOtherServers, findTarget, startMarkedApp, type MarkedApp } from '#testing/access/markedApp.ts'
+import { getMethodInputs, type Inputs } from '#testing/access/methodInputs.ts'
 
 const TIMEOUT_MS = 180_000
 

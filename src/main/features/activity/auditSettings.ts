@@ -1,7 +1,7 @@
 // Records changes to settings in the audit log. An entry has only names that a viewer can also read elsewhere.
-import type { HandlerContext, Handlers } from '../../../shared/contract/index.ts'
-import type { Core } from '../../core/core.ts'
-import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
+import type { HandlerContext, Handlers } from '#shared/contract/index.ts'
+import type { Core } from '#core/core.ts'
+import { addAuditEntry } from '#core/store/addAuditEntry.ts'
 
 /** The sentence is `text`, followed by `target`. Without `connectionId`, the setting applies to all clusters. */
 type Change = readonly [text: string, target: string, connectionId?: string]

@@ -1,8 +1,8 @@
 import { beforeAll, expect, it, onTestFinished } from 'vitest'
-import { contract } from '../../../shared/contract/index.ts'
-import { localClient } from '../../../shared/rpc/localClient.ts'
-import { testApp } from '../../../testing/appFixture.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

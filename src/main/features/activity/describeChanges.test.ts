@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { rawNode } from '../../../testing/engine/swarmObjects.ts'
-import { normalizeNode } from '../../core/state/records/nodeRecord.ts'
+import { rawNode } from '#testing/engine/swarmObjects.ts'
+import { normalizeNode } from '#core/state/records/nodeRecord.ts'
 import { describeNodeChanges, describeServiceChanges } from './describeChanges.ts'
 
 test('omits the names, constraints and labels of a project’s builds', () => {

@@ -1,10 +1,10 @@
 // Describes what an update changed. The text is stored on disk, so values that may be secret are omitted.
-import { isBuiltImage } from '../../../shared/apps/localImages.ts'
-import { hideBuildField } from '../../../shared/compose/builtImages.ts'
-import { imageLabelPrefix } from '../../../shared/swarm/imageConstraint.ts'
-import type { PlanField } from '../../../shared/model/swarm/stack.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { recordOf } from '../../../shared/util/json.ts'
+import { isBuiltImage } from '#shared/apps/localImages.ts'
+import { hideBuildField } from '#shared/compose/builtImages.ts'
+import { imageLabelPrefix } from '#shared/swarm/imageConstraint.ts'
+import type { PlanField } from '#shared/model/swarm/stack.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { recordOf } from '#shared/util/json.ts'
 import {
   canonicalizeSpec,
   diffFields,

@@ -1,6 +1,6 @@
 // Builds the activity event for an unexpected task exit. Consecutive exits share one event.
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import type { Exit } from '../../core/state/health/restarts.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import type { Exit } from '#core/state/health/restarts.ts'
 
 export interface ExitEventContext {
   readonly service: { readonly id: string; readonly name: string }

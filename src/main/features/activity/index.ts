@@ -1,7 +1,7 @@
 // The event history and overview of each cluster.
-import type { Core } from '../../core/core.ts'
-import { clusterTime } from '../../core/state/clusterState.ts'
-import { openMemoryDatabase } from '../../core/store/database.ts'
+import type { Core } from '#core/core.ts'
+import { clusterTime } from '#core/state/clusterState.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
 import { readContainerExit } from '../tasks/index.ts'
 import { Activity } from './activity.ts'
 import { createActivityStore, type ActivityStore } from './activityStore.ts'

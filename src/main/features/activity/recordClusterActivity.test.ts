@@ -1,15 +1,15 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import { ClusterFeed } from '../../core/state/clusterFeed.ts'
-import { bodiesByPath, fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { FakeConnection } from '../../../testing/state/fakeConnection.ts'
-import { eventually } from '../../../testing/lab/eventually.ts'
-import info from '../../../testing/data/engine/info.json' with { type: 'json' }
-import networks from '../../../testing/data/engine/networks.json' with { type: 'json' }
-import nodes from '../../../testing/data/engine/nodes.json' with { type: 'json' }
-import services from '../../../testing/data/engine/services.json' with { type: 'json' }
-import swarm from '../../../testing/data/engine/swarm.json' with { type: 'json' }
-import { openMemoryDatabase } from '../../core/store/database.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { ClusterFeed } from '#core/state/clusterFeed.ts'
+import { bodiesByPath, fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { FakeConnection } from '#testing/state/fakeConnection.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import info from '#testing/data/engine/info.json' with { type: 'json' }
+import networks from '#testing/data/engine/networks.json' with { type: 'json' }
+import nodes from '#testing/data/engine/nodes.json' with { type: 'json' }
+import services from '#testing/data/engine/services.json' with { type: 'json' }
+import swarm from '#testing/data/engine/swarm.json' with { type: 'json' }
+import { openMemoryDatabase } from '#core/store/database.ts'
 import { createActivityStore, type ActivityStore } from './activityStore.ts'
 import { recordClusterActivity, type ContainerExit } from './recordClusterActivity.ts'
 

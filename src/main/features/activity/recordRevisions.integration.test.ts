@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { expect, test } from 'vitest'
-import type { Access } from '../../../shared/access/access.ts'
-import { toStackResources } from '../../../shared/access/stackScope.ts'
-import { startSharedSwarm } from '../../../testing/stacks/sharedSwarm.ts'
-import { testStack } from '../../../testing/stacks/testStack.ts'
+import type { Access } from '#shared/access/access.ts'
+import { toStackResources } from '#shared/access/stackScope.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
 
 const text = 'services:\n  web:\n    image: nginx:1.27\n    deploy: { replicas: 0 }\n'
 const source = { files: [{ path: 'stack.yml', text }], compose: ['stack.yml'] }

@@ -1,7 +1,7 @@
 // Records each stack revision as an event, because Docker's events do not say who made a change.
-import type { StackRevision } from '../../../shared/model/swarm/stack.ts'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import type { StackRevision } from '#shared/model/swarm/stack.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { RecorderDeps } from './recordClusterActivity.ts'
 
 interface ListedRevision {

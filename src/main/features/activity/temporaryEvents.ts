@@ -1,7 +1,7 @@
 // Recognizes the events of Swarmdeck's temporary services. An event has no labels, and such a service is often
 // gone before it can be inspected, so only its generated name remains.
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 
 const HELPER_NAME = /^swarmdeck-(?:backup-[0-9a-f]{12}|(?:verify-[0-9a-f]{8}|network-test)(?:-mesh)?)$/
 const ONE_OFF_NAME = /^(.+)-run-[0-9a-f]{8}$/

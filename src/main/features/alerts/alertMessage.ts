@@ -1,12 +1,7 @@
 // Formats the alerts of one cluster as a message, with text for people and structured data for scripts.
-import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
-import { toLine, toSentences } from '../../../shared/text/toSentences.ts'
-import {
-  formatAlertDuration,
-  NO_CLUSTER,
-  type Alert,
-  type AlertChannel,
-} from '../../../shared/state/alert.ts'
+import { isTaskProblem } from '#shared/services/serviceSeverity.ts'
+import { toLine, toSentences } from '#shared/text/toSentences.ts'
+import { formatAlertDuration, NO_CLUSTER, type Alert, type AlertChannel } from '#shared/state/alert.ts'
 import type { StoredAlert } from './alertStore.ts'
 import { isUnreachableAlert, parseAlertKey } from './problemKey.ts'
 

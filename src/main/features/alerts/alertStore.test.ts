@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { openMemoryDatabase } from '../../core/store/database.ts'
-import { migrate } from '../../core/store/migrations.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
+import { migrate } from '#core/store/migrations.ts'
 import { createAlertStore, type AlertStore } from './alertStore.ts'
 
 const ADD_CONNECTION = "INSERT INTO connections VALUES ('c1', 'prod', 0, '{}', '', 0)"

@@ -10,9 +10,9 @@ import {
   NO_CLUSTER,
   type Alert,
   type AlertRule,
-} from '../../../shared/state/alert.ts'
-import { DAY_MS } from '../../../shared/util/unitSizes.ts'
-import { withStoreErrors } from '../../core/store/database.ts'
+} from '#shared/state/alert.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
+import { withStoreErrors } from '#core/store/database.ts'
 import { defaultAlertRules, receivesNewRule } from './defaultRules.ts'
 import { parseAlertKey } from './problemKey.ts'
 

@@ -1,8 +1,8 @@
 // Opens and ends alerts according to the results of their checks.
 import { isDeepStrictEqual } from 'node:util'
-import { isOpenAndUnmuted, type Alert, type AlertRule } from '../../../shared/state/alert.ts'
-import type { FindingKind } from '../../../shared/state/findingKinds.ts'
-import { REPEAT_WINDOW_MS } from '../../core/state/health/downtime.ts'
+import { isOpenAndUnmuted, type Alert, type AlertRule } from '#shared/state/alert.ts'
+import type { FindingKind } from '#shared/state/findingKinds.ts'
+import { REPEAT_WINDOW_MS } from '#core/state/health/downtime.ts'
 import { QUEUED, type AlertStore, type StoredAlert } from './alertStore.ts'
 import type { ClusterAlerts } from './dueMessages.ts'
 import { FLAPPING_WINDOW_MS, getRelapseHoldMs, getResolutionHoldMs, isSameOutage } from './flapping.ts'

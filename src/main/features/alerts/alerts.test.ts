@@ -1,11 +1,11 @@
 // Tests when alerts fire and resolve.
 import { Readable } from 'node:stream'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
-import type { AlertRule } from '../../../shared/state/alert.ts'
-import type { NodeMetrics, TaskMetrics } from '../../../shared/model/metrics.ts'
-import { clusterHealth } from '../../core/state/health/health.ts'
-import { sampleNode, sampleService } from '../../../testing/state/samples.ts'
-import { WakeDetector } from '../../core/jobs/wakeDetector.ts'
+import type { AlertRule } from '#shared/state/alert.ts'
+import type { NodeMetrics, TaskMetrics } from '#shared/model/metrics.ts'
+import { clusterHealth } from '#core/state/health/health.ts'
+import { sampleNode, sampleService } from '#testing/state/samples.ts'
+import { WakeDetector } from '#core/jobs/wakeDetector.ts'
 import { createAlertStore } from './alertStore.ts'
 import { findFailures } from './failedOperations.ts'
 import type { SelfCheck } from './evaluateSelfRules.ts'
@@ -27,7 +27,7 @@ import {
   setClusters,
   setNodesDown,
   store,
-} from '../../../testing/alerts/alertsFixture.ts'
+} from '#testing/alerts/alertsFixture.ts'
 
 const startTime = Date.now()
 beforeEach(openAlerts)

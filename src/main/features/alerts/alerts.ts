@@ -1,7 +1,7 @@
 // Evaluates the alert rules for all open clusters and sends notifications. If several Swarmdeck processes
 // share the database, only one of them does this at a time.
 import { randomUUID } from 'node:crypto'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import {
   type Alert,
   type AlertChannel,
@@ -9,12 +9,12 @@ import {
   type ChannelDraft,
   type QuietHours,
   NO_CLUSTER,
-} from '../../../shared/state/alert.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { findMissingCredentials } from '../../../shared/state/channelEndpoint.ts'
-import type { Log } from '../../core/deps.ts'
-import { owners, type Secrets } from '../../core/store/secrets.ts'
-import type { WakeDetector } from '../../core/jobs/wakeDetector.ts'
+} from '#shared/state/alert.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { findMissingCredentials } from '#shared/state/channelEndpoint.ts'
+import type { Log } from '#core/deps.ts'
+import { owners, type Secrets } from '#core/store/secrets.ts'
+import type { WakeDetector } from '#core/jobs/wakeDetector.ts'
 import type { AlertStore } from './alertStore.ts'
 import { mergeCredentials, readEndpoint, saveEndpoint, toPublicFields } from './channels/savedEndpoint.ts'
 import { SELF } from './alertMessage.ts'
@@ -26,9 +26,9 @@ import { evaluateRules, type ClusterSnapshot } from './evaluateRules.ts'
 import { evaluateSelfRules, type SelfCheck, type SelfChecks } from './evaluateSelfRules.ts'
 import { createMonitoringAlert, describeCheckError, describeWriteError } from './monitoringAlert.ts'
 import type { Evaluation, FailingCheck } from './observation.ts'
-import { pollChanges } from '../../core/jobs/watchChanges.ts'
-import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
-import type { Lease } from '../../core/store/crossProcessLease.ts'
+import { pollChanges } from '#core/jobs/watchChanges.ts'
+import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
+import type { Lease } from '#core/store/crossProcessLease.ts'
 
 export interface AlertsDeps
   extends TrackerDeps, Pick<NotifierDeps, 'isSentByHost'>, Pick<NotificationDeps, 'isWatchedByHost'> {

@@ -1,7 +1,7 @@
-import type { Caller } from '../../../shared/contract/index.ts'
-import { NO_CLUSTER, UNTIL_RESOLVED } from '../../../shared/state/alert.ts'
-import type { Core } from '../../core/core.ts'
-import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import { NO_CLUSTER, UNTIL_RESOLVED } from '#shared/state/alert.ts'
+import type { Core } from '#core/core.ts'
+import { addAuditEntry } from '#core/store/addAuditEntry.ts'
 
 export type AuditMutes = ReturnType<typeof createMuteAuditor>
 

@@ -1,8 +1,8 @@
 // Compares the output of webhooks and commands with every release. Only `npm run api:baseline` adds a baseline.
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { recordOf } from '../../../shared/util/json.ts'
-import { recordChannelOutput } from '../../../testing/alerts/recordChannelOutput.ts'
+import { recordOf } from '#shared/util/json.ts'
+import { recordChannelOutput } from '#testing/alerts/recordChannelOutput.ts'
 
 const baselines = new URL('../../../testing/data/releasedAlerts/', import.meta.url)
 const current = await recordChannelOutput()

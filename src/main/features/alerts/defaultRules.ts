@@ -1,6 +1,6 @@
 // The default alert rules.
-import type { AlertRule } from '../../../shared/state/alert.ts'
-import type { FindingKind, FindingWithoutAlert } from '../../../shared/state/findingKinds.ts'
+import type { AlertRule } from '#shared/state/alert.ts'
+import type { FindingKind, FindingWithoutAlert } from '#shared/state/findingKinds.ts'
 
 const rule = <When extends AlertRule['when']>(
   id: string,

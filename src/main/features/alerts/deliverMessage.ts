@@ -1,4 +1,4 @@
-import type { ChannelEndpoint } from '../../../shared/state/channelEndpoint.ts'
+import type { ChannelEndpoint } from '#shared/state/channelEndpoint.ts'
 import { MAX_TEXT_LENGTH, type Message } from './alertMessage.ts'
 import { runCommand } from './channels/command.ts'
 import { sendEmail } from './channels/email.ts'

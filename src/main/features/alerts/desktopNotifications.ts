@@ -1,8 +1,8 @@
 // The desktop app's system notifications. They are read from the database, because another process may be
 // checking the alerts.
-import { NO_CLUSTER, type Alert, type AlertRule } from '../../../shared/state/alert.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
+import { NO_CLUSTER, type Alert, type AlertRule } from '#shared/state/alert.ts'
+import { pause } from '#shared/util/pause.ts'
+import { HOUR_MS } from '#shared/util/unitSizes.ts'
 import { buildDesktopNotification, groupByCluster, SELF, type AlertNotification } from './alertMessage.ts'
 import type { AlertStore } from './alertStore.ts'
 import { isMuted } from './alertTracker.ts'

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { DAY_MS, HOUR_MS } from '../../../shared/util/unitSizes.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { DAY_MS, HOUR_MS } from '#shared/util/unitSizes.ts'
 import {
   alerts,
   alertStates,
@@ -14,8 +14,8 @@ import {
   setNodesDown,
   startWithChannel,
   store,
-} from '../../../testing/alerts/alertsFixture.ts'
-import { sampleManager, sampleService } from '../../../testing/state/samples.ts'
+} from '#testing/alerts/alertsFixture.ts'
+import { sampleManager, sampleService } from '#testing/state/samples.ts'
 import type { SelfCheck } from './evaluateSelfRules.ts'
 import type { WorkCheck } from './workCheck.ts'
 

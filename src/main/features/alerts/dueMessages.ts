@@ -1,6 +1,6 @@
 // Decides which messages a channel needs: new alerts, reminders and resolutions, grouped by cluster.
-import type { Alert, AlertChannel, AlertRule, QuietHours } from '../../../shared/state/alert.ts'
-import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
+import type { Alert, AlertChannel, AlertRule, QuietHours } from '#shared/state/alert.ts'
+import { HOUR_MS } from '#shared/util/unitSizes.ts'
 import { groupByCluster, SELF, type AlertNotification } from './alertMessage.ts'
 import { QUEUED, type StoredAlert } from './alertStore.ts'
 import { isSameOutage } from './flapping.ts'

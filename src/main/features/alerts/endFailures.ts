@@ -1,13 +1,13 @@
 // Ends the failure of a deploy, service update or node change once its target is healthy again or has been removed.
 // The audit log records this, so that an old failure is not shown again if the target later breaks.
-import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
-import { isLive } from '../../../shared/model/connection.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { Core } from '../../core/core.ts'
-import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
-import type { Lease } from '../../core/store/crossProcessLease.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { AuditLog, FailureEntry } from '../../core/store/auditLog.ts'
+import { readAppRecord } from '#shared/apps/appStateLabels.ts'
+import { isLive } from '#shared/model/connection.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Core } from '#core/core.ts'
+import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
+import type { Lease } from '#core/store/crossProcessLease.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import type { AuditLog, FailureEntry } from '#core/store/auditLog.ts'
 import type { FailedDeploy } from '../stacks/index.ts'
 import { DEPLOY_ACTIONS, listOpenFailures, UPDATE_ACTIONS } from './failedOperations.ts'
 

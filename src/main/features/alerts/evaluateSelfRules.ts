@@ -1,5 +1,5 @@
 // Evaluates the alert rules about Swarmdeck itself.
-import type { AlertRule } from '../../../shared/state/alert.ts'
+import type { AlertRule } from '#shared/state/alert.ts'
 import type { AlertDetails } from './alertStore.ts'
 import { createEvaluation, type Evaluation, type Recovery } from './observation.ts'
 

@@ -1,12 +1,12 @@
 // Finds operations whose most recent attempt failed. They are reported as alerts, so that users notice when
 // unattended work, such as an automatic deploy, fails.
-import { action } from '../../../shared/actions/index.ts'
-import { appsOf, newCommitOf } from '../../../shared/apps/appStateLabels.ts'
-import type { AppCommits } from '../../../shared/model/apps/app.ts'
-import { auditEntryResources, type AuditEntry } from '../../../shared/model/audit.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { AuditLog, FailureEntry } from '../../core/store/auditLog.ts'
+import { action } from '#shared/actions/index.ts'
+import { appsOf, newCommitOf } from '#shared/apps/appStateLabels.ts'
+import type { AppCommits } from '#shared/model/apps/app.ts'
+import { auditEntryResources, type AuditEntry } from '#shared/model/audit.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import type { AuditLog, FailureEntry } from '#core/store/auditLog.ts'
 import { HARMLESS_ACTIONS, toKindSet } from './harmlessFailures.ts'
 import { isFailure, type Failure, type WorkCheck } from './workCheck.ts'
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { Service } from '../../../shared/model/swarm/service.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 import {
   alerts,
   alertStore,
@@ -8,8 +8,8 @@ import {
   nodes,
   openAlerts,
   setClusters,
-} from '../../../testing/alerts/alertsFixture.ts'
-import { sampleService } from '../../../testing/state/samples.ts'
+} from '#testing/alerts/alertsFixture.ts'
+import { sampleService } from '#testing/state/samples.ts'
 
 beforeEach(openAlerts)
 afterEach(closeAlerts)

@@ -1,8 +1,8 @@
 // Limits the messages about a problem that keeps returning. Its alerts still open and end each time, so that
 // the list of problems is current, and automation rules react to each one.
-import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
-import type { Alert } from '../../../shared/state/alert.ts'
-import { HOUR_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import { isTaskProblem } from '#shared/services/serviceSeverity.ts'
+import type { Alert } from '#shared/state/alert.ts'
+import { HOUR_MS, MINUTE_MS } from '#shared/util/unitSizes.ts'
 import { parseAlertKey } from './problemKey.ts'
 
 export const FLAPPING_WINDOW_MS = 12 * HOUR_MS

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import type { Action } from '../../../shared/actions/index.ts'
-import type { OperationStep } from '../../../shared/state/operation.ts'
-import { stub } from '../../../testing/stub.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
+import type { Action } from '#shared/actions/index.ts'
+import type { OperationStep } from '#shared/state/operation.ts'
+import { stub } from '#testing/stub.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { isHarmlessFailure } from './harmlessFailures.ts'
 
 const failed: OperationStep = { title: '', state: 'failed', detail: '' }

@@ -1,7 +1,7 @@
 // Decides whether a failed operation has left anything wrong. An action that is not listed here may have.
-import type { Action } from '../../../shared/actions/index.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import type { Action } from '#shared/actions/index.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 
 export const toKindSet = (...kinds: Action['kind'][]): ReadonlySet<string> => new Set(kinds)
 

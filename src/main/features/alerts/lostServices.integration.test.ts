@@ -10,10 +10,10 @@ import {
   openAlerts,
   setClusters,
   startWithChannel,
-} from '../../../testing/alerts/alertsFixture.ts'
-import { ServiceModel, type Behavior, type ModelSpec } from '../../../testing/alerts/serviceModel.ts'
-import { sampleManager, sampleNode, sampleState } from '../../../testing/state/samples.ts'
-import { withServices, withTasks, type FeedSnapshot } from '../../core/state/feed/feedSnapshot.ts'
+} from '#testing/alerts/alertsFixture.ts'
+import { ServiceModel, type Behavior, type ModelSpec } from '#testing/alerts/serviceModel.ts'
+import { sampleManager, sampleNode, sampleState } from '#testing/state/samples.ts'
+import { withServices, withTasks, type FeedSnapshot } from '#core/state/feed/feedSnapshot.ts'
 
 const SEEDS = Number(process.env['SWARMDECK_OUTAGE_SEEDS'] ?? 60)
 const SEEDS_PER_CLUSTER = 60

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { channelDraft, UNTIL_RESOLVED } from '../../../shared/state/alert.ts'
-import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { channelDraft, UNTIL_RESOLVED } from '#shared/state/alert.ts'
+import { HOUR_MS } from '#shared/util/unitSizes.ts'
 import {
   alerts,
   alertStore,
@@ -11,8 +11,8 @@ import {
   openAlerts,
   setClusters,
   startWithChannel,
-} from '../../../testing/alerts/alertsFixture.ts'
-import { sampleService } from '../../../testing/state/samples.ts'
+} from '#testing/alerts/alertsFixture.ts'
+import { sampleService } from '#testing/state/samples.ts'
 import { QUEUED } from './alertStore.ts'
 
 beforeEach(openAlerts)

@@ -9,7 +9,7 @@ import {
   setNodesDown,
   startWithChannel,
   store,
-} from '../../../testing/alerts/alertsFixture.ts'
+} from '#testing/alerts/alertsFixture.ts'
 
 beforeEach(openAlerts)
 afterEach(closeAlerts)

@@ -1,8 +1,8 @@
 // The alert that Swarmdeck has stopped monitoring. It is kept in memory, because the usual cause is a database
 // that cannot be written.
 import { hostname } from 'node:os'
-import type { AppError } from '../../../shared/errors.ts'
-import { openMemoryDatabase } from '../../core/store/database.ts'
+import type { AppError } from '#shared/errors.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
 import { SELF } from './alertMessage.ts'
 import { createAlertStore, type AlertStore } from './alertStore.ts'
 import { AlertTracker, type TrackerDeps } from './alertTracker.ts'

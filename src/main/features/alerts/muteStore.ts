@@ -1,8 +1,8 @@
 // Stores the mutes of problems. A problem can be muted before it has an alert, which then inherits the mute.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { NO_CLUSTER } from '../../../shared/state/alert.ts'
-import { storedDocument } from '../../core/store/database.ts'
+import { NO_CLUSTER } from '#shared/state/alert.ts'
+import { storedDocument } from '#core/store/database.ts'
 import { listKeysOfMute } from './problemKey.ts'
 
 const mutes = z.array(z.object({ connectionId: z.string(), key: z.string(), until: z.string() }))

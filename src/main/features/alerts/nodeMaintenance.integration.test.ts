@@ -1,15 +1,15 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 import {
   closeAlerts,
   cluster,
   openAlerts,
   setClusters,
   startWithChannel,
-} from '../../../testing/alerts/alertsFixture.ts'
-import { sampleManager, sampleNode, sampleService } from '../../../testing/state/samples.ts'
+} from '#testing/alerts/alertsFixture.ts'
+import { sampleManager, sampleNode, sampleService } from '#testing/state/samples.ts'
 
 beforeEach(openAlerts)
 afterEach(closeAlerts)

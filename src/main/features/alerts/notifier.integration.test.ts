@@ -4,15 +4,10 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
-import { quietHours } from '../../../shared/state/alert.ts'
-import {
-  channelDraft,
-  UNTIL_RESOLVED,
-  type AlertChannel,
-  type AlertRule,
-} from '../../../shared/state/alert.ts'
-import { sampleService } from '../../../testing/state/samples.ts'
-import { startSmtpServer } from '../../../testing/alerts/smtpServer.ts'
+import { quietHours } from '#shared/state/alert.ts'
+import { channelDraft, UNTIL_RESOLVED, type AlertChannel, type AlertRule } from '#shared/state/alert.ts'
+import { sampleService } from '#testing/state/samples.ts'
+import { startSmtpServer } from '#testing/alerts/smtpServer.ts'
 import { upsertRule } from './alertStore.ts'
 import * as email from './channels/email.ts'
 import { isQuiet } from './dueMessages.ts'
@@ -29,7 +24,7 @@ import {
   setClusters,
   setNodesDown,
   store,
-} from '../../../testing/alerts/alertsFixture.ts'
+} from '#testing/alerts/alertsFixture.ts'
 
 const startTime = Date.now()
 beforeEach(openAlerts)

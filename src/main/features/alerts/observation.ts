@@ -1,6 +1,6 @@
 // The result of one check. A check is an alert rule applied to one subject, such as a node.
-import type { AlertRule } from '../../../shared/state/alert.ts'
-import type { FindingKind } from '../../../shared/state/findingKinds.ts'
+import type { AlertRule } from '#shared/state/alert.ts'
+import type { FindingKind } from '#shared/state/findingKinds.ts'
 import type { AlertDetails } from './alertStore.ts'
 import { parseAlertKey } from './problemKey.ts'
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { AppError, type ErrorCode } from '../../../shared/errors.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
 import {
   alertStates,
   alertStore,
@@ -11,8 +11,8 @@ import {
   setClusters,
   setNodesDown,
   startWithChannel,
-} from '../../../testing/alerts/alertsFixture.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+} from '#testing/alerts/alertsFixture.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import type { ConnectionFacts } from './observeCluster.ts'
 
 beforeEach(openAlerts)

@@ -1,7 +1,7 @@
 // Decides whether Swarmdeck can watch a cluster. A state is a failure unless it is listed here as expected.
-import { assertNever, type AppErrorData } from '../../../shared/errors.ts'
-import type { LinkState } from '../../../shared/model/connection.ts'
-import { describeLostQuorum } from '../../core/state/health/health.ts'
+import { assertNever, type AppErrorData } from '#shared/errors.ts'
+import type { LinkState } from '#shared/model/connection.ts'
+import { describeLostQuorum } from '#core/state/health/health.ts'
 import type { AlertDetails } from './alertStore.ts'
 
 export interface ConnectionFacts {

@@ -1,15 +1,9 @@
 import { expect, it } from 'vitest'
-import { meshResult, overlayTestWith } from '../../../testing/shared/meshSamples.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { cluster } from '../../../testing/alerts/alertsFixture.ts'
-import {
-  connected,
-  sampleManager,
-  sampleNode,
-  sampleService,
-  sampleState,
-} from '../../../testing/state/samples.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import { meshResult, overlayTestWith } from '#testing/shared/meshSamples.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { cluster } from '#testing/alerts/alertsFixture.ts'
+import { connected, sampleManager, sampleNode, sampleService, sampleState } from '#testing/state/samples.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { defaultAlertRules } from './defaultRules.ts'
 import { evaluateRules } from './evaluateRules.ts'
 import { observeRecovery, observeResumed } from './observeRecovery.ts'

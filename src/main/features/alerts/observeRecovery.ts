@@ -1,16 +1,16 @@
 // A finding also disappears if its subject is removed, if a worse finding replaces it, or if its check has not
 // run since Swarmdeck started. This module tells those cases from a recovery.
-import { assertNever } from '../../../shared/errors.ts'
-import { isBetweenRuns, runsToCompletion, writtenLocalData } from '../../../shared/model/swarm/service.ts'
-import { serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
-import { hasHealthCheck } from '../../../shared/services/taskExits.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import { assertNever } from '#shared/errors.ts'
+import { isBetweenRuns, runsToCompletion, writtenLocalData } from '#shared/model/swarm/service.ts'
+import { serviceSeverity } from '#shared/services/serviceSeverity.ts'
+import { hasHealthCheck } from '#shared/services/taskExits.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { OOM_REPORT_MS, PRESSURE_RULES } from '../metrics/index.ts'
 import type { Recovery } from './observation.ts'
 import type { UsageLookup } from './usageLookup.ts'
-import { findMissingMount } from '../../core/state/health/missingMounts.ts'
-import { replaces } from '../../../shared/swarm/nodeIdentity.ts'
-import type { FindingKind } from '../../../shared/state/findingKinds.ts'
+import { findMissingMount } from '#core/state/health/missingMounts.ts'
+import { replaces } from '#shared/swarm/nodeIdentity.ts'
+import type { FindingKind } from '#shared/state/findingKinds.ts'
 
 const okIf = (hasEvidence: boolean): Recovery => (hasEvidence ? 'ok' : 'unknown')
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import {
   closeAlerts,
   cluster,
@@ -10,8 +10,8 @@ import {
   setClusters,
   setNodesDown,
   startWithChannel,
-} from '../../../testing/alerts/alertsFixture.ts'
-import { sampleService, sampleTask } from '../../../testing/state/samples.ts'
+} from '#testing/alerts/alertsFixture.ts'
+import { sampleService, sampleTask } from '#testing/state/samples.ts'
 
 beforeEach(openAlerts)
 afterEach(closeAlerts)

@@ -1,9 +1,9 @@
 // Reads from the cluster state when an outage began and ended, and which outages add up.
-import type { FindingKind } from '../../../shared/state/findingKinds.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { MAX_DOWNTIME_MS } from '../../core/state/health/downtime.ts'
-import { toAlertTopic } from '../../core/state/health/finding.ts'
+import type { FindingKind } from '#shared/state/findingKinds.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { MAX_DOWNTIME_MS } from '#core/state/health/downtime.ts'
+import { toAlertTopic } from '#core/state/health/finding.ts'
 import type { FailingCheck } from './observation.ts'
 import { parseAlertKey } from './problemKey.ts'
 

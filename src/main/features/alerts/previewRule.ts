@@ -1,10 +1,10 @@
 // Estimates how often an alert rule would have fired. Metric rules are evaluated against recorded metrics.
 // For other rules, past alerts are counted.
-import { NO_CLUSTER, type AlertRule, type RulePreview } from '../../../shared/state/alert.ts'
-import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
-import { DAY_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import { NO_CLUSTER, type AlertRule, type RulePreview } from '#shared/state/alert.ts'
+import type { MetricsHistory, MetricsSubject } from '#shared/model/metrics.ts'
+import { DAY_MS, MINUTE_MS } from '#shared/util/unitSizes.ts'
 import type { AlertStore } from './alertStore.ts'
-import { toAlertTopic } from '../../core/state/health/finding.ts'
+import { toAlertTopic } from '#core/state/health/finding.ts'
 import { isInRuleScope, subjectsOf, type ClusterSnapshot } from './evaluateRules.ts'
 import { createUsageLookup } from './usageLookup.ts'
 import { parseAlertKey } from './problemKey.ts'

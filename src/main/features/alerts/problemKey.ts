@@ -1,6 +1,6 @@
 // A problem has the same key as a finding, as a failure and as an alert of any rule.
-import { isTaskProblem, TASK_PROBLEMS } from '../../../shared/services/serviceSeverity.ts'
-import { NO_CLUSTER, type Alert, type AlertRule } from '../../../shared/state/alert.ts'
+import { isTaskProblem, TASK_PROBLEMS } from '#shared/services/serviceSeverity.ts'
+import { NO_CLUSTER, type Alert, type AlertRule } from '#shared/state/alert.ts'
 
 export const HOST_OUTAGE_KEY = 'self host'
 export const UNREACHABLE_KEY = 'cluster'

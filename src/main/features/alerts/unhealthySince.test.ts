@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
-import type { Alert } from '../../../shared/state/alert.ts'
-import type { HealthReason } from '../../../shared/state/cluster.ts'
-import type { LinkState } from '../../../shared/model/connection.ts'
+import type { Alert } from '#shared/state/alert.ts'
+import type { HealthReason } from '#shared/state/cluster.ts'
+import type { LinkState } from '#shared/model/connection.ts'
 import { trackUnhealthySince } from './unhealthySince.ts'
 
 const now = '2026-01-01T12:00:00.000Z'

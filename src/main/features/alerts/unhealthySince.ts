@@ -1,6 +1,6 @@
 // Determines when a cluster became unhealthy. The time comes from stored alerts, because the problem may have
 // begun before Swarmdeck started. The result is cached, so the database is queried only once per problem.
-import type { LiveSummary } from '../../core/state/health/clusterSummary.ts'
+import type { LiveSummary } from '#core/state/health/clusterSummary.ts'
 import type { AlertStore } from './alertStore.ts'
 import { parseAlertKey } from './problemKey.ts'
 

@@ -1,8 +1,8 @@
-import { getDiskPercent, selectFullerDisk } from '../../../shared/state/diskPercent.ts'
-import type { TaskMetrics } from '../../../shared/model/metrics.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import { getDiskPercent, selectFullerDisk } from '#shared/state/diskPercent.ts'
+import type { TaskMetrics } from '#shared/model/metrics.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { memoize } from '#shared/util/memoize.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import type { MetricsSnapshot } from '../metrics/index.ts'
 
 export const MAX_METRICS_AGE_MS = 3 * 60_000

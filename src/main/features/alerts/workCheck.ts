@@ -1,6 +1,6 @@
 // The results that other features report about operations, automation rules and backups.
-import type { StackResources } from '../../../shared/access/stackScope.ts'
-import type { AlertRule } from '../../../shared/state/alert.ts'
+import type { StackResources } from '#shared/access/stackScope.ts'
+import type { AlertRule } from '#shared/state/alert.ts'
 
 export interface Failure {
   /** Identifies the target, so that repeated failures of the same target share a key. */

@@ -1,17 +1,17 @@
 // These handlers run on the always-on host. When a cluster is moved there, they store the rules, stack
 // revisions and credentials that the desktop app sends. Secret values are never written to the audit log.
-import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { pluralize } from '../../core/actions/previewText.ts'
-import type { Core } from '../../core/core.ts'
+import type { Caller, Handlers } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { pluralize } from '#core/actions/previewText.ts'
+import type { Core } from '#core/core.ts'
 import type { Registries } from '../registries/index.ts'
 import { importRevisions, type StackStores } from '../stacks/index.ts'
 import type { RuleTransfer } from '../automation/index.ts'
 import { readEndpoint } from '../alerts/index.ts'
 import { digestEndpoint, digestUrl, type AlertDeps } from './moveAlerts.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
+import { stableStringify } from '#shared/util/json.ts'
 import { createBuildSecretStore } from '../apps/index.ts'
-import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
+import { addAuditEntry } from '#core/store/addAuditEntry.ts'
 
 interface ReceiveDeps extends Pick<Core, 'store' | 'clusters'> {
   readonly stacks: StackStores

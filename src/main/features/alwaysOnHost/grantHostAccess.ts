@@ -1,15 +1,15 @@
 // Gives the always-on host access to a cluster and its backup destinations. This module converts endpoints
 // and copies trusted SSH host keys.
 import { z } from 'zod'
-import { resolveSshRoute, type RouteHop } from '../../core/ssh/sshRoute.ts'
-import { parseHostKey, readHostKeyRecord } from '../../core/ssh/hostKeys.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { BackupLocation } from '../../../shared/model/data/backupDestination.ts'
-import type { SshEndpoint } from '../../../shared/model/connection.ts'
-import type { Client } from '../../../shared/contract/index.ts'
+import { resolveSshRoute, type RouteHop } from '#core/ssh/sshRoute.ts'
+import { parseHostKey, readHostKeyRecord } from '#core/ssh/hostKeys.ts'
+import { AppError } from '#shared/errors.ts'
+import type { BackupLocation } from '#shared/model/data/backupDestination.ts'
+import type { SshEndpoint } from '#shared/model/connection.ts'
+import type { Client } from '#shared/contract/index.ts'
 import { authorizeOnDestination, usesKeyAuth, type AccessDeps } from './authorizeHost.ts'
-import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
-import { owners } from '../../core/store/secrets.ts'
+import type { EndpointSecrets } from '#core/store/endpointSecrets.ts'
+import { owners } from '#core/store/secrets.ts'
 import type { RemoteHost } from './remoteHost.ts'
 import type { DestinationMatch } from './matchDestinations.ts'
 

@@ -2,14 +2,14 @@
 // Swarmdeck is no longer running its rules. The ping URL is a secret.
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { heartbeat, type Heartbeat } from '../../../shared/state/alwaysOn.ts'
+import type { Caller, Handlers } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { heartbeat, type Heartbeat } from '#shared/state/alwaysOn.ts'
 import { splitCredentials, type SelfCheck } from '../alerts/index.ts'
-import type { Core } from '../../core/core.ts'
-import { storedDocument } from '../../core/store/database.ts'
-import { owners } from '../../core/store/secrets.ts'
-import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
+import type { Core } from '#core/core.ts'
+import { storedDocument } from '#core/store/database.ts'
+import { owners } from '#core/store/secrets.ts'
+import { addAuditEntry } from '#core/store/addAuditEntry.ts'
 
 const INTERVAL_MS = 60_000
 const TIMEOUT_MS = 10_000

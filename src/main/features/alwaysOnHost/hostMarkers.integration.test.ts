@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { waitForEnd } from '../../../testing/alwaysOnHost/hostFixture.ts'
-import { openLinkedApps } from '../../../testing/alwaysOnHost/linkedApps.ts'
-import { stub } from '../../../testing/stub.ts'
-import * as configs from '../../core/docker/api/internalConfigs.ts'
+import { waitForEnd } from '#testing/alwaysOnHost/hostFixture.ts'
+import { openLinkedApps } from '#testing/alwaysOnHost/linkedApps.ts'
+import { stub } from '#testing/stub.ts'
+import * as configs from '#core/docker/api/internalConfigs.ts'
 import { HostMarkers } from './hostMarkers.ts'
 
 it('names the host to an installation without it, until the record is removed', async () => {

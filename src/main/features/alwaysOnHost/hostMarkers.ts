@@ -2,17 +2,17 @@
 // it is only shown and used to prefill a form.
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { hostName, portNumber } from '../../../shared/text/sshAddress.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import type { Core } from '../../core/core.ts'
+import { AppError } from '#shared/errors.ts'
+import { hostName, portNumber } from '#shared/text/sshAddress.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import type { Core } from '#core/core.ts'
 import {
   createInternalConfig,
   listInternalConfigs,
   relabelInternalConfig,
   removeInternalConfig,
-} from '../../core/docker/api/internalConfigs.ts'
-import type { ClusterFeed } from '../../core/state/clusterFeed.ts'
+} from '#core/docker/api/internalConfigs.ts'
+import type { ClusterFeed } from '#core/state/clusterFeed.ts'
 
 const CONFIG_NAME = 'host'
 const TIMEOUT_MS = 15_000

@@ -1,8 +1,8 @@
 // Matches each local backup destination to a destination on the always-on host. Destinations are compared by
 // location, because their names can differ or clash.
-import { stableStringify } from '../../../shared/util/json.ts'
-import { isLoopbackHost } from '../../../shared/util/loopback.ts'
-import type { BackupDestination, BackupLocation } from '../../../shared/model/data/backupDestination.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import { isLoopbackHost } from '#shared/util/loopback.ts'
+import type { BackupDestination, BackupLocation } from '#shared/model/data/backupDestination.ts'
 
 export interface DestinationMatch {
   readonly destination: BackupDestination

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { telegramEndpoint } from '../../../testing/alerts/fakeTelegram.ts'
-import { emailEndpoint } from '../../../testing/alerts/smtpServer.ts'
-import { fakeHost, openInstance } from '../../../testing/alwaysOnHost/hostFixture.ts'
+import { telegramEndpoint } from '#testing/alerts/fakeTelegram.ts'
+import { emailEndpoint } from '#testing/alerts/smtpServer.ts'
+import { fakeHost, openInstance } from '#testing/alwaysOnHost/hostFixture.ts'
 import { readEndpoint } from '../alerts/index.ts'
 import { digestEndpoint, moveAlerts, planAlerts } from './moveAlerts.ts'
 

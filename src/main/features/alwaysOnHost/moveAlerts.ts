@@ -1,17 +1,17 @@
 // Copies channels and alert rules to the always-on host. Nothing is deleted on this computer, which sends the
 // alerts that the host does not send.
 import { createHash } from 'node:crypto'
-import type { Client } from '../../../shared/contract/index.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
-import type { AlertRule, ChannelDraft, QuietHours } from '../../../shared/state/alert.ts'
-import { needsThisComputer, type ChannelEndpoint } from '../../../shared/state/channelEndpoint.ts'
-import type { AlwaysOnMove } from '../../../shared/state/alwaysOn.ts'
-import type { AutomationState } from '../../../shared/state/automation.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import type { AlertRule, ChannelDraft, QuietHours } from '#shared/state/alert.ts'
+import { needsThisComputer, type ChannelEndpoint } from '#shared/state/channelEndpoint.ts'
+import type { AlwaysOnMove } from '#shared/state/alwaysOn.ts'
+import type { AutomationState } from '#shared/state/automation.ts'
 import { defaultAlertRules, readEndpoint, withLegacyName } from '../alerts/index.ts'
-import type { Core } from '../../core/core.ts'
+import type { Core } from '#core/core.ts'
 import type { RemoteHost } from './remoteHost.ts'
 import type { Heartbeats } from './heartbeat.ts'
-import { isLoopbackUrl } from '../../../shared/util/loopback.ts'
+import { isLoopbackUrl } from '#shared/util/loopback.ts'
 
 export interface AlertDeps extends Pick<Core, 'store' | 'deps'> {
   readonly localClient: Client

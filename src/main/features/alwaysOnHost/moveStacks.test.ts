@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { stub } from '../../../testing/stub.ts'
-import { owners } from '../../core/store/secrets.ts'
+import { AppError } from '#shared/errors.ts'
+import { stub } from '#testing/stub.ts'
+import { owners } from '#core/store/secrets.ts'
 import * as stacksFeature from '../stacks/index.ts'
 import { findBranchTrackingProblem, moveStacks, planStacks, publishStacks } from './moveStacks.ts'
 

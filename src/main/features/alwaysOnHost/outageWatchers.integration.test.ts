@@ -3,20 +3,20 @@
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
-import { contract } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { personDraft, type PersonDraft } from '../../../shared/model/person.ts'
-import { localClient } from '../../../shared/rpc/localClient.ts'
-import { firstOf } from '../../../shared/util/streams.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import type { AppDeps } from '../../core/deps.ts'
+import { contract } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { personDraft, type PersonDraft } from '#shared/model/person.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { firstOf } from '#shared/util/streams.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
+import type { AppDeps } from '#core/deps.ts'
 import {
   advance,
   attach,
   fakePolling,
   openInstance,
   type Instance,
-} from '../../../testing/alwaysOnHost/hostFixture.ts'
+} from '#testing/alwaysOnHost/hostFixture.ts'
 
 const WEBHOOK = 'https://chat.invalid/hook'
 const HEARTBEAT = 'https://monitor.invalid/ping-secret'

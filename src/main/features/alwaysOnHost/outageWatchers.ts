@@ -2,12 +2,12 @@
 // checks at startup how long this Swarmdeck instance was not running.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import { asAppError } from '../../../shared/rpc/dispatch.ts'
-import { pluralize } from '../../core/actions/previewText.ts'
-import { FAILED_LOGIN_DELAY_MS, isFailedLogin } from '../../core/jobs/retryPolicy.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import { asAppError } from '#shared/rpc/dispatch.ts'
+import { pluralize } from '#core/actions/previewText.ts'
+import { FAILED_LOGIN_DELAY_MS, isFailedLogin } from '#core/jobs/retryPolicy.ts'
 import type { SelfCheck } from '../alerts/index.ts'
-import { storedDocument } from '../../core/store/database.ts'
+import { storedDocument } from '#core/store/database.ts'
 import type { HostConnection } from './hostConnection.ts'
 
 const CHECK_INTERVAL_MS = 30_000

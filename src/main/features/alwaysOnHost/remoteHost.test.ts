@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { contract } from '../../../shared/contract/index.ts'
-import { buildTypedClient } from '../../../shared/rpc/dispatch.ts'
-import { firstOf } from '../../../shared/util/streams.ts'
+import { contract } from '#shared/contract/index.ts'
+import { buildTypedClient } from '#shared/rpc/dispatch.ts'
+import { firstOf } from '#shared/util/streams.ts'
 import { withDeadline } from './remoteHost.ts'
 
 const hang = (signal?: AbortSignal) =>

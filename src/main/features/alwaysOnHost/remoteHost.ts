@@ -4,22 +4,17 @@ import { once } from 'node:events'
 import net from 'node:net'
 import { pipeline } from 'node:stream'
 import { WebSocket } from 'ws'
-import { contract, type CallOptions, type Client } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { createClient } from '../../../shared/rpc/client.ts'
-import { buildTypedClient } from '../../../shared/rpc/dispatch.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { ScriptLines } from '../../core/hosts/scriptOutputLines.ts'
+import { contract, type CallOptions, type Client } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { createClient } from '#shared/rpc/client.ts'
+import { buildTypedClient } from '#shared/rpc/dispatch.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { ScriptLines } from '#core/hosts/scriptOutputLines.ts'
 import { listenOnPreferredPort } from '../portForwarding/index.ts'
-import { createSocketTransport } from '../../core/platform/socketTransport.ts'
-import {
-  DEFAULT_SERVICE_PORT,
-  RETIRED_DATA_DIR,
-  STATE_DIR,
-  UNIT_FILE,
-} from '../../core/platform/servicePaths.ts'
-import { toDesktopUserHeaders } from '../../core/platform/desktopUser.ts'
+import { createSocketTransport } from '#core/platform/socketTransport.ts'
+import { DEFAULT_SERVICE_PORT, RETIRED_DATA_DIR, STATE_DIR, UNIT_FILE } from '#core/platform/servicePaths.ts'
+import { toDesktopUserHeaders } from '#core/platform/desktopUser.ts'
 
 export interface RemoteHost {
   /** The server's hostname. */

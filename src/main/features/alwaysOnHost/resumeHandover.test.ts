@@ -1,6 +1,6 @@
 // Tests that a resumed move leaves a rule running in exactly one place.
 import { expect, it } from 'vitest'
-import { stub } from '../../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import { Handovers } from './ruleHandover.ts'
 
 function setUp({ isForeign = false, hostName = 'server', onHost = [] as object[], twinId = '' }) {

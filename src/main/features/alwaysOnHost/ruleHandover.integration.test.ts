@@ -12,8 +12,8 @@ import {
   reportVersion,
   waitForEnd,
   type Instance,
-} from '../../../testing/alwaysOnHost/hostFixture.ts'
-import { firstOf } from '../../../shared/util/streams.ts'
+} from '#testing/alwaysOnHost/hostFixture.ts'
+import { firstOf } from '#shared/util/streams.ts'
 
 const WEBHOOK = 'https://chat.invalid/hook-secret'
 const HEARTBEAT = 'https://monitor.invalid/ping-secret'

@@ -8,11 +8,11 @@
 // After an interruption, the host may already have the rules. Recovery must therefore query the host before
 // it re-enables any rule on this computer.
 import { z } from 'zod'
-import type { Client } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
-import type { AutomationRule, AutomationState } from '../../../shared/state/automation.ts'
-import { formatList } from '../../core/actions/previewText.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import type { AutomationRule, AutomationState } from '#shared/state/automation.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import type { WorkCheck } from '../alerts/index.ts'
 import { isInterruption, withDeadline, type RemoteHost } from './remoteHost.ts'
 import type { Heartbeats } from './heartbeat.ts'

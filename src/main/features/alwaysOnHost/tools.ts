@@ -1,7 +1,7 @@
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { PreviewBody } from '../../core/actions/defineAction.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import type { HostMarkers } from './hostMarkers.ts'
 import type { ClusterAccess } from './nodeAccess/accessSteps.ts'
 

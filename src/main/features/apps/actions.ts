@@ -1,4 +1,4 @@
-import { defineAction } from '../../core/actions/defineAction.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
 import * as canary from './canary/canary.ts'
 import { changeAppSettings, previewChange } from './changeAppSettings.ts'
 import { deployApp } from './deploy/deployApp.ts'

@@ -1,13 +1,13 @@
 // Manages an app's networks. An app joins the networks that the user chose, and the network that Traefik
 // uses to reach the app.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import type { Network } from '../../../shared/model/swarm/network.ts'
-import type { Consequence } from '../../../shared/state/operation.ts'
-import { consequence, formatList } from '../../core/actions/previewText.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { listNetworks } from '../../core/state/read/networks.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { listNetworks } from '#core/state/read/networks.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 
 const attachments = z
   .array(z.looseObject({ Target: z.string() }))

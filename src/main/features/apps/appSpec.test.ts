@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { readAppRecord, type AppRecord } from '../../../shared/apps/appStateLabels.ts'
-import { rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
+import { readAppRecord, type AppRecord } from '#shared/apps/appStateLabels.ts'
+import { rawSpec, type RawSpec } from '#core/state/read/rawService.ts'
 import {
   labelsOf,
   createAppSpec,
@@ -12,8 +12,8 @@ import {
   type Settings,
 } from './appSpec.ts'
 import { warnAboutDirectAccess } from './changeAppSettings.ts'
-import { parseProxyConfig } from '../../core/proxy/traefikLabels.ts'
-import { parseTraefikArgs } from '../../../shared/network/traefikOptions.ts'
+import { parseProxyConfig } from '#core/proxy/traefikLabels.ts'
+import { parseTraefikArgs } from '#shared/network/traefikOptions.ts'
 
 const record: AppRecord = {
   source: { url: 'https://git.example/shop', ref: '', path: '' },

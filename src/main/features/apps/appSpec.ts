@@ -1,26 +1,20 @@
 // Pure functions that build an app's service spec for a new app, a new version or changed settings.
 import { z } from 'zod'
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import {
-  noAddress,
-  readAppAddress,
-  basicAuthKey,
-  getProxyNetwork,
-  portKey,
-} from '../../../shared/apps/appAddress.ts'
-import { readAppRecord, toAppRecordLabel, type AppRecord } from '../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { AppVersion } from '../../../shared/model/apps/app.ts'
-import { serviceDraft } from '../../../shared/services/serviceSpec.ts'
-import { rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { noAddress, readAppAddress, basicAuthKey, getProxyNetwork, portKey } from '#shared/apps/appAddress.ts'
+import { readAppRecord, toAppRecordLabel, type AppRecord } from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AppVersion } from '#shared/model/apps/app.ts'
+import { serviceDraft } from '#shared/services/serviceSpec.ts'
+import { rawSpec, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
 import { draftToSpec, summarizeSpec } from '../services/index.ts'
 import { attachNetwork, detachNetwork, withNetworks, type ResolvedNetworks } from './appNetworks.ts'
 import { withNodeIdPin, withVolumes, type ResolvedVolumes } from './appVolumes.ts'
 import { buildHealthCheck, type HealthCheck, type ImageCapabilities } from '../images/index.ts'
 import { readProxyVariables, withProxyVariables } from './proxyVariables.ts'
-import { routeLabels, withoutRoute, type Proxy, type Route } from '../../core/proxy/traefikLabels.ts'
-import { LOG_LIMIT } from '../../../shared/services/logLimit.ts'
-import { isLocalImage, versionLabelKey } from '../../../shared/apps/localImages.ts'
+import { routeLabels, withoutRoute, type Proxy, type Route } from '#core/proxy/traefikLabels.ts'
+import { LOG_LIMIT } from '#shared/services/logLimit.ts'
+import { isLocalImage, versionLabelKey } from '#shared/apps/localImages.ts'
 
 export type DeployApp = ActionOf<'app.deploy'>
 

@@ -1,5 +1,5 @@
-import type { AppSource, RepositoryCommit } from '../../../shared/model/apps/app.ts'
-import type { AppStore } from '../../core/store/appStore.ts'
+import type { AppSource, RepositoryCommit } from '#shared/model/apps/app.ts'
+import type { AppStore } from '#core/store/appStore.ts'
 import type { BuildContext, ImageTools } from '../images/index.ts'
 import type { StackActionTools } from '../stacks/index.ts'
 import type { buildVersion } from './build/buildVersion.ts'

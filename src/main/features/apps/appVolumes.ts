@@ -1,13 +1,13 @@
 // Resolves an app's volumes and chooses the node that the app must run on to reach their data.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { findPinnedNode } from '../../../shared/databases/databaseStateLabels.ts'
-import { volumeKind } from '../../../shared/storage/shareOptions.ts'
-import type { Consequence } from '../../../shared/state/operation.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { consequence } from '../../core/actions/previewText.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { findPinnedNode } from '#shared/databases/databaseStateLabels.ts'
+import { volumeKind } from '#shared/storage/shareOptions.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { mountAt, mountedSpec, mountsOf, resolveVolumeOptions, type VolumeSpec } from '../storage/index.ts'
 
 export interface ResolvedVolumes {

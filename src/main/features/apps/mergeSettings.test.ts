@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { withoutSecrets } from '../../../shared/actions/index.ts'
-import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { rawSpec } from '../../core/state/read/rawService.ts'
+import { withoutSecrets } from '#shared/actions/index.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
+import { rawSpec } from '#core/state/read/rawService.ts'
 import { mergeSettings } from './mergeSettings.ts'
 
 const app = { kind: 'app.settings', app: 'shop' } as const

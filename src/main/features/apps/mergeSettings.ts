@@ -1,11 +1,11 @@
 // Keeps the settings that someone else changed while a form was open.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { getProxyNetwork, readAppAddress } from '../../../shared/apps/appAddress.ts'
-import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { findConflict, mergeFields, mergeLists } from '../../../shared/util/mergeEdits.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { getProxyNetwork, readAppAddress } from '#shared/apps/appAddress.ts'
+import { readAppRecord } from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import { findConflict, mergeFields, mergeLists } from '#shared/util/mergeEdits.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { attachmentsOf } from './appNetworks.ts'
 import { labelsOf, secretsOf, variablesOf } from './appSpec.ts'
 

@@ -1,7 +1,7 @@
 // Makes an app trust forwarded headers while Traefik routes to it. The settings are service variables, because
 // a domain can be added or removed without a new build.
-import type { AppRecord } from '../../../shared/apps/appStateLabels.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
+import type { AppRecord } from '#shared/apps/appStateLabels.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 
 /** The frameworks of other languages either read the headers by default or have no such variable. */
 const PROXY_VARIABLES: Partial<Record<AppRecord['type'], readonly string[]>> = {

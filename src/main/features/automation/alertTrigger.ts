@@ -1,7 +1,7 @@
 // Starts the automation rules that are triggered by an alert.
-import { allNodes } from '../../../shared/actions/images.ts'
-import type { AlertCursor, AutomationRule } from '../../../shared/state/automation.ts'
-import { pluralize } from '../../core/actions/previewText.ts'
+import { allNodes } from '#shared/actions/images.ts'
+import type { AlertCursor, AutomationRule } from '#shared/state/automation.ts'
+import { pluralize } from '#core/actions/previewText.ts'
 import type { AutomationDeps, RuleBlocker } from './deps.ts'
 import type { Runner } from './ruleRunner.ts'
 

@@ -1,9 +1,9 @@
 // Checks the triggers of all automation rules and reports the state of each rule. If several Swarmdeck
 // processes share a database, only one of them checks the triggers.
-import { AppError } from '../../../shared/errors.ts'
-import type { AutomationRule, AutomationRun, AutomationState } from '../../../shared/state/automation.ts'
-import { pollChanges } from '../../core/jobs/watchChanges.ts'
-import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AutomationRule, AutomationRun, AutomationState } from '#shared/state/automation.ts'
+import { pollChanges } from '#core/jobs/watchChanges.ts'
+import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
 import { checkAlerts } from './alertTrigger.ts'
 import { MAX_RUNS_PER_RULE, type StoredRule } from './ruleStore.ts'
 import { followedStacks, type FollowedStack } from './commitTrigger.ts'
@@ -22,7 +22,7 @@ import { DueBackups } from './dueBackups.ts'
 import { Readiness } from './readiness.ts'
 import type { Turn } from './runOrder.ts'
 import type { ActiveRule } from '../backups/index.ts'
-import { waitAtMost } from '../../../shared/util/withTimeout.ts'
+import { waitAtMost } from '#shared/util/withTimeout.ts'
 
 const POLL_INTERVAL_MS = 2_000
 const LABEL_INTERVAL_MS = 10_000

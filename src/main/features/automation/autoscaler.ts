@@ -1,7 +1,7 @@
 // Computes how many replicas a service needs for its load. The algorithm is similar to the Kubernetes
 // autoscaler. It ignores small deviations and scales up quickly. It scales down only after the load has
 // stayed low for five minutes.
-import type { ByLoad } from '../../../shared/state/automation.ts'
+import type { ByLoad } from '#shared/state/automation.ts'
 
 export interface LoadSample {
   /** Epoch milliseconds. */

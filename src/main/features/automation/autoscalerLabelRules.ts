@@ -1,7 +1,7 @@
 // Keeps autoscaling rules in sync with the autoscaler labels on services.
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import type { AutomationRule } from '../../../shared/state/automation.ts'
+import type { AutomationRule } from '#shared/state/automation.ts'
 import type { AutomationDeps, AutoscaledService } from './deps.ts'
 
 /** The name or id of the service that an autoscaling rule scales. */

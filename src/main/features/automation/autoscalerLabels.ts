@@ -1,6 +1,6 @@
 // Reads the `swarm.autoscaler` service labels, which other Swarm autoscalers also use.
-import { loadTrigger } from '../../../shared/state/automation.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
+import { loadTrigger } from '#shared/state/automation.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 import type { AutoscaledService } from './deps.ts'
 
 const AUTOSCALER_LABEL = 'swarm.autoscaler'

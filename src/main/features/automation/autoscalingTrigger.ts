@@ -1,6 +1,6 @@
 // Runs autoscaling rules, which change a service's replica count based on its CPU or memory usage.
-import type { AutomationRule, ByLoad } from '../../../shared/state/automation.ts'
-import { pluralize, formatList } from '../../core/actions/previewText.ts'
+import type { AutomationRule, ByLoad } from '#shared/state/automation.ts'
+import { pluralize, formatList } from '#core/actions/previewText.ts'
 import type { AutomationDeps, RuleBlocker } from './deps.ts'
 import { Autoscaler } from './autoscaler.ts'
 import type { Runner } from './ruleRunner.ts'

@@ -1,6 +1,6 @@
 // Tells the backups of a rule apart from its other actions, which are never repeated.
-import type { Action, ActionOf } from '../../../shared/actions/index.ts'
-import type { AutomationRule, AutomationRun } from '../../../shared/state/automation.ts'
+import type { Action, ActionOf } from '#shared/actions/index.ts'
+import type { AutomationRule, AutomationRun } from '#shared/state/automation.ts'
 
 export const isBackupRule = ({ actions }: AutomationRule): boolean =>
   actions.some(({ kind }) => kind === 'backup.create')

@@ -2,10 +2,10 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { isFailure } from '../alerts/workCheck.ts'
 import type { AutomationDeps } from './deps.ts'
 import { checkRule } from './ruleChecks.ts'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { StackBranchStatus } from '../stacks/autoDeploy/branchChanges.ts'
-import { stub } from '../../../testing/stub.ts'
-import { testAutomation, testCaller } from '../../../testing/automation/automationFixture.ts'
+import { stub } from '#testing/stub.ts'
+import { testAutomation, testCaller } from '#testing/automation/automationFixture.ts'
 
 const MINUTE_MS = 60_000
 

@@ -1,6 +1,6 @@
 // Deploys new commits for stacks that track a Git branch.
-import type { AutomationRule, AutomationRun } from '../../../shared/state/automation.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import type { AutomationRule, AutomationRun } from '#shared/state/automation.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import type { FollowedBranch } from '../apps/index.ts'
 import type { StackBranchStatus } from '../stacks/index.ts'
 import type { AutomationDeps } from './deps.ts'

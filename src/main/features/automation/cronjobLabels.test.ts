@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import * as raw from '../../core/state/read/rawService.ts'
-import { sampleService } from '../../../testing/state/samples.ts'
-import { engineAt } from '../../../testing/engine/fakeEngine.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import * as raw from '#core/state/read/rawService.ts'
+import { sampleService } from '#testing/state/samples.ts'
+import { engineAt } from '#testing/engine/fakeEngine.ts'
 import { findCronjobLabels } from '../stacks/plan/planChecks.ts'
 import { proposeCronjobRules, proposeRule } from './cronjobLabels.ts'
 

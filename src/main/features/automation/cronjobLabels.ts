@@ -1,17 +1,17 @@
 // Suggests automation rules based on the `swarm.cronjob.*` labels of services.
-import { AppError } from '../../../shared/errors.ts'
-import type { AutomationRule } from '../../../shared/state/automation.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AutomationRule } from '#shared/state/automation.ts'
 import {
   findSchedulers,
   isTrueLabel,
   type CronjobProposal,
   type CronjobProposals,
-} from '../../../shared/state/cronjob.ts'
-import { runsToCompletion, type Service } from '../../../shared/model/swarm/service.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { readService } from '../../core/state/read/rawService.ts'
+} from '#shared/state/cronjob.ts'
+import { runsToCompletion, type Service } from '#shared/model/swarm/service.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { readService } from '#core/state/read/rawService.ts'
 import { readSchedule } from './scheduleRunTimes.ts'
 
 type LabeledService = Pick<Service, 'name' | 'labels' | 'mode' | 'restart'>

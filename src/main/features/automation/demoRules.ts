@@ -2,14 +2,14 @@
 // memory and time at startup, they are created only when the demo's rules or backups are first requested.
 // They are removed when Swarmdeck quits.
 import { hasTourSize } from '../../../demo/tour.ts'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { contract, type Client, type Handlers } from '../../../shared/contract/index.ts'
-import { localClient } from '../../../shared/rpc/localClient.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { contract, type Client, type Handlers } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import { DEMO_DESTINATION } from '../backups/index.ts'
-import type { Core } from '../../core/core.ts'
-import type { RunningWork } from '../../core/jobs/runningWork.ts'
-import type { ClusterFeed } from '../../core/state/clusterFeed.ts'
+import type { Core } from '#core/core.ts'
+import type { RunningWork } from '#core/jobs/runningWork.ts'
+import type { ClusterFeed } from '#core/state/clusterFeed.ts'
 
 interface Sample {
   readonly name: string

@@ -1,7 +1,7 @@
 // Retries a scheduled backup until it has succeeded, and decides when its failure is worth an alert.
-import type { AutomationRule, AutomationRun } from '../../../shared/state/automation.ts'
-import { toSentence } from '../../../shared/text/strings.ts'
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import type { AutomationRule, AutomationRun } from '#shared/state/automation.ts'
+import { toSentence } from '#shared/text/strings.ts'
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#shared/util/unitSizes.ts'
 import type { RuleBackupState } from '../backups/index.ts'
 import { getDueBackup, getRunErrors, isBackupRule, needsOtherActions } from './backupRuns.ts'
 import type { AutomationDeps, RuleBlocker } from './deps.ts'

@@ -1,5 +1,5 @@
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 
 /** Finds a service by its id or name. */
 export const findService = (

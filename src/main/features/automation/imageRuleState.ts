@@ -1,11 +1,11 @@
 // Tracks the state that image update rules need between runs: the image that the rule last saw (`lastImage`)
 // and the images that it must not deploy again (`except`). The state is stored in the rule's actions, so it
 // survives restarts and a move to another host. services/imageUpdateGuard.ts interprets the state.
-import type { Action, ActionOf } from '../../../shared/actions/index.ts'
-import type { Caller } from '../../../shared/contract/index.ts'
-import { imageReference } from '../../../shared/services/serviceSpec.ts'
-import { withoutDigest } from '../../../shared/text/strings.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
+import type { Action, ActionOf } from '#shared/actions/index.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import { imageReference } from '#shared/services/serviceSpec.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import { MAX_RUNS_PER_RULE, type RuleStore } from './ruleStore.ts'
 
 type ImageAction = ActionOf<'service.image'>

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import type { TaskMetrics } from '../../../shared/model/metrics.ts'
-import { sampleNode, sampleService } from '../../../testing/shared/samples.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { emptyClusterState, type ClusterState } from '../../core/state/clusterState.ts'
+import type { TaskMetrics } from '#shared/model/metrics.ts'
+import { sampleNode, sampleService } from '#testing/shared/samples.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { emptyClusterState, type ClusterState } from '#core/state/clusterState.ts'
 import { measureLoad } from './measureLoad.ts'
 
 interface Options {

@@ -1,8 +1,8 @@
 // Reads a service's load from the latest metrics. If the metrics are unreliable, returns the reason instead.
-import type { ByLoad } from '../../../shared/state/automation.ts'
-import { isLive } from '../../../shared/model/connection.ts'
+import type { ByLoad } from '#shared/state/automation.ts'
+import { isLive } from '#shared/model/connection.ts'
 import { MAX_METRICS_AGE_MS, getTaskUsagePercent } from '../alerts/index.ts'
-import type { Clusters } from '../../core/state/clusters.ts'
+import type { Clusters } from '#core/state/clusters.ts'
 import type { MetricsSnapshot } from '../metrics/index.ts'
 import { estimateCapacity } from '../services/index.ts'
 import type { Load, RuleBlocker } from './deps.ts'

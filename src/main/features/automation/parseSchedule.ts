@@ -1,6 +1,6 @@
 // Parses natural-language and cron schedules, and rejects ambiguous input. The result includes a normalized
 // description in `words`. Parsing that description again always gives the same schedule.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 
 export interface ParsedSchedule {
   readonly cron: string

@@ -1,5 +1,5 @@
 // Simulates an autoscaling rule against the recorded metrics of its service.
-import type { ByLoad, LoadPreview } from '../../../shared/state/automation.ts'
+import type { ByLoad, LoadPreview } from '#shared/state/automation.ts'
 import type { Charts } from '../metrics/index.ts'
 import { simulateScaling } from './autoscaler.ts'
 

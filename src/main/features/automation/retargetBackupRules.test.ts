@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { action } from '../../../shared/actions/index.ts'
+import { action } from '#shared/actions/index.ts'
 import { actionsAfterMove } from './retargetBackupRules.ts'
-import type { DataMove } from '../../core/actions/actionTools.ts'
+import type { DataMove } from '#core/actions/actionTools.ts'
 
 /** @param sources volumes in the form `data@node1` */
 const backup = (...sources: string[]) =>

@@ -1,9 +1,9 @@
 // Updates backup rules when a service's data moves to another volume or node. Otherwise the rules would keep
 // backing up the old volume.
-import type { Action } from '../../../shared/actions/index.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
-import type { DataSource } from '../../../shared/storage/backup.ts'
-import type { DataMove } from '../../core/actions/actionTools.ts'
+import type { Action } from '#shared/actions/index.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import type { DataSource } from '#shared/storage/backup.ts'
+import type { DataMove } from '#core/actions/actionTools.ts'
 
 /** Points backup actions at the new volume. Returns the same array if the move affects none of the actions. */
 export function actionsAfterMove(actions: readonly Action[], move: DataMove): readonly Action[] {

@@ -1,10 +1,10 @@
 // Reports to the alerts whether each rule works.
-import { ruleResources, type AutomationRule, type RuleProblem } from '../../../shared/state/automation.ts'
+import { ruleResources, type AutomationRule, type RuleProblem } from '#shared/state/automation.ts'
 import type { TokenState } from '../accessTokens/index.ts'
 import type { Failure, WorkCheck } from '../alerts/index.ts'
 import { getRunErrors, isBackupRule } from './backupRuns.ts'
 import type { AutomationDeps } from './deps.ts'
-import { toSentence } from '../../../shared/text/strings.ts'
+import { toSentence } from '#shared/text/strings.ts'
 import { expiryWarning } from './ruleOwners.ts'
 
 /** If a rule cannot run for this long, an alert is raised. `ALERT_DELAY_MS` lists the exceptions. */

@@ -1,8 +1,8 @@
 // Each rule is owned by the access token that created or last changed it. The rule is disabled when that
 // token is revoked or expires.
-import type { Caller } from '../../../shared/contract/index.ts'
-import type { AutomationRule } from '../../../shared/state/automation.ts'
-import type { OwnedRule } from '../../../shared/model/person.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import type { AutomationRule } from '#shared/state/automation.ts'
+import type { OwnedRule } from '#shared/model/person.ts'
 import type { TokenState } from '../accessTokens/index.ts'
 import type { RuleStore } from './ruleStore.ts'
 import type { AutomationDeps } from './deps.ts'

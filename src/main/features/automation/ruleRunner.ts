@@ -1,20 +1,15 @@
 // Runs a rule's actions and records the result. The triggers decide when a rule runs.
-import { getActionLabels, type Action } from '../../../shared/actions/index.ts'
-import { isNotStarted } from '../../../shared/state/deployTurn.ts'
-import { AppError, type ErrorCode } from '../../../shared/errors.ts'
-import type { AutomationRule } from '../../../shared/state/automation.ts'
-import {
-  joinEvidence,
-  commandResults,
-  storedResults,
-  type Operation,
-} from '../../../shared/state/operation.ts'
-import { pluralize, formatList } from '../../core/actions/previewText.ts'
+import { getActionLabels, type Action } from '#shared/actions/index.ts'
+import { isNotStarted } from '#shared/state/deployTurn.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
+import type { AutomationRule } from '#shared/state/automation.ts'
+import { joinEvidence, commandResults, storedResults, type Operation } from '#shared/state/operation.ts'
+import { pluralize, formatList } from '#core/actions/previewText.ts'
 import type { RunOutcome, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, RuleBlocker } from './deps.ts'
 import { isBackupAction, isBackupRule, isRetry } from './backupRuns.ts'
 import { canPostpone } from './runOrder.ts'
-import { isTransientError } from '../../core/jobs/retryPolicy.ts'
+import { isTransientError } from '#core/jobs/retryPolicy.ts'
 import { hostname } from 'node:os'
 
 const MAX_LOG_LINES = 40

@@ -6,11 +6,11 @@ import {
   automationRun,
   type AutomationRule,
   type AutomationRun,
-} from '../../../shared/state/automation.ts'
-import { recordOf } from '../../../shared/util/json.ts'
-import { tryParseJson } from '../../core/platform/tryParseJson.ts'
-import { withStoreErrors } from '../../core/store/database.ts'
-import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
+} from '#shared/state/automation.ts'
+import { recordOf } from '#shared/util/json.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
+import { withStoreErrors } from '#core/store/database.ts'
+import { hasInstanceExited, createInstanceId } from '#core/store/processInstance.ts'
 
 export interface StoredRule {
   readonly rule: AutomationRule

@@ -1,10 +1,10 @@
 // Exports and imports a rule with its run history, to move the rule from the desktop app to the always-on
 // host.
 import type { DatabaseSync } from 'node:sqlite'
-import { AppError } from '../../../shared/errors.ts'
-import type { MovedRule } from '../../../shared/state/alwaysOn.ts'
-import type { AutomationRule } from '../../../shared/state/automation.ts'
-import { withStoreErrors, writeDurably } from '../../core/store/database.ts'
+import { AppError } from '#shared/errors.ts'
+import type { MovedRule } from '#shared/state/alwaysOn.ts'
+import type { AutomationRule } from '#shared/state/automation.ts'
+import { withStoreErrors, writeDurably } from '#core/store/database.ts'
 import { createRuleStore, MAX_RUNS_PER_RULE } from './ruleStore.ts'
 
 /**

@@ -1,16 +1,10 @@
 // Adds, changes, removes and validates rules.
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import {
-  mayRepeat,
-  storesSecretsInRule,
-  verbOf,
-  maskForAudit,
-  type Action,
-} from '../../../shared/actions/index.ts'
-import type { Caller } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { AutomationDraft, AutomationRule } from '../../../shared/state/automation.ts'
+import { mayRepeat, storesSecretsInRule, verbOf, maskForAudit, type Action } from '#shared/actions/index.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AutomationDraft, AutomationRule } from '#shared/state/automation.ts'
 import { withLegacyName } from '../alerts/index.ts'
 import { skipPastAlerts } from './alertTrigger.ts'
 import type { StoredRule } from './ruleStore.ts'

@@ -1,12 +1,12 @@
 // Tests the timeout for operations that never finish.
 import { EventEmitter, on } from 'node:events'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { action } from '../../../shared/actions/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { sampleOperation } from '../../../testing/shared/samples.ts'
+import { action } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { sampleOperation } from '#testing/shared/samples.ts'
 import { merge } from '../operations/operationChanges.ts'
-import { testCaller } from '../../../testing/automation/automationFixture.ts'
+import { testCaller } from '#testing/automation/automationFixture.ts'
 import { runOperation } from './runOperation.ts'
 
 const MINUTE_MS = 60_000

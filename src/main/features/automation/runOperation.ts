@@ -1,8 +1,8 @@
 // Runs one action of a rule as an operation and waits for its result. Stops the operation if it stalls.
-import type { Action } from '../../../shared/actions/index.ts'
-import type { Caller } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
+import type { Action } from '#shared/actions/index.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
 import type { Operations } from '../operations/index.ts'
 
 /** How long a stopped operation may take to clean up. For example, a backup restarts the services it stopped. */

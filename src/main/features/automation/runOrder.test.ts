@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { automationRule } from '../../../shared/state/automation.ts'
-import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import { automationRule } from '#shared/state/automation.ts'
+import { MINUTE_MS } from '#shared/util/unitSizes.ts'
 import { mustWait, type Turn } from './runOrder.ts'
 
 const missedRun = (id: string, action: object, connectionId = 'prod'): Turn => ({

@@ -1,7 +1,7 @@
 // Decides which due rules wait for an earlier one, so that the cluster ends up as the latest rule left it.
-import { getActionLabels, type Action } from '../../../shared/actions/index.ts'
-import type { AutomationRule } from '../../../shared/state/automation.ts'
-import { HOUR_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import { getActionLabels, type Action } from '#shared/actions/index.ts'
+import type { AutomationRule } from '#shared/state/automation.ts'
+import { HOUR_MS, MINUTE_MS } from '#shared/util/unitSizes.ts'
 import { isBackupAction } from './backupRuns.ts'
 
 /** How long a run holds up rules that change other things. */

@@ -1,7 +1,7 @@
 // Applies a time zone to a schedule and computes its run times. `parseSchedule.ts` parses the text.
 import { Cron } from 'croner'
-import type { Schedule } from '../../../shared/state/automation.ts'
-import { DAY_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import type { Schedule } from '#shared/state/automation.ts'
+import { DAY_MS, MINUTE_MS } from '#shared/util/unitSizes.ts'
 import { formatTime, invalidSchedule, parseSchedule } from './parseSchedule.ts'
 
 type Timing = Omit<Schedule, 'words'>

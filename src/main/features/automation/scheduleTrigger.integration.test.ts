@@ -1,8 +1,8 @@
 // Scheduled rules across sleep, restarts and outages.
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { action, type ActionInput } from '../../../shared/actions/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { testAutomation, testCaller } from '../../../testing/automation/automationFixture.ts'
+import { action, type ActionInput } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { testAutomation, testCaller } from '#testing/automation/automationFixture.ts'
 import { Automation } from './automation.ts'
 import { createRuleStore } from './ruleStore.ts'
 

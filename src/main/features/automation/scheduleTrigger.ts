@@ -1,5 +1,5 @@
 // Starts rules that run on a schedule.
-import type { AutomationRule } from '../../../shared/state/automation.ts'
+import type { AutomationRule } from '#shared/state/automation.ts'
 import type { RuleStore, StoredRule, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, RuleBlocker } from './deps.ts'
 import { getNextTime, lastTimes } from './scheduleRunTimes.ts'

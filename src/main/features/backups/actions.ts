@@ -1,4 +1,4 @@
-import { defineAction } from '../../core/actions/defineAction.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
 import { createBackups } from './create/createBackups.ts'
 import { testDefinition } from './clusterDefinitions/testDefinition.ts'
 import { previewBackup } from './create/previewBackup.ts'

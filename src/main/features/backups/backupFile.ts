@@ -1,9 +1,9 @@
 // Writes and reads the data file of a full backup: compressed with zstd, and optionally encrypted with age.
 import { createHash } from 'node:crypto'
-import { AppError } from '../../../shared/errors.ts'
-import type { BackupManifest, DataKind } from '../../../shared/storage/backup.ts'
-import { withPeriodicGc } from '../../core/platform/garbageCollector.ts'
-import { compressStream, decompressStream, StreamMonitor } from '../../core/transfer/compression.ts'
+import { AppError } from '#shared/errors.ts'
+import type { BackupManifest, DataKind } from '#shared/storage/backup.ts'
+import { withPeriodicGc } from '#core/platform/garbageCollector.ts'
+import { compressStream, decompressStream, StreamMonitor } from '#core/transfer/compression.ts'
 import type { StreamedData } from './backupTypes.ts'
 import { EmptinessCheck } from './create/emptyBackupCheck.ts'
 import { cryptStream } from './encryption/encryption.ts'

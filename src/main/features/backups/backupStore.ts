@@ -2,12 +2,12 @@
 // Each data file has a JSON manifest next to it. The manifest is written last, so a data file without a
 // manifest is treated as incomplete. The data file of an incremental backup is a snapshot in a restic repository.
 import { randomBytes } from 'node:crypto'
-import { AppError } from '../../../shared/errors.ts'
-import type { BackupManifest } from '../../../shared/storage/backup.ts'
-import { isAvailable } from '../../../shared/storage/backupOverview.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import { pluralize, formatList } from '../../core/actions/previewText.ts'
-import type { Log } from '../../core/deps.ts'
+import { AppError } from '#shared/errors.ts'
+import type { BackupManifest } from '#shared/storage/backup.ts'
+import { isAvailable } from '#shared/storage/backupOverview.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import { pluralize, formatList } from '#core/actions/previewText.ts'
+import type { Log } from '#core/deps.ts'
 import type { BackupStore, IdentifiedBackup, SnapshotData, StoredBackup } from './backupTypes.ts'
 import type { DestinationStore, CachedBackup } from './storage/destinationStore.ts'
 import { openMaskedStorage } from './storage/destinationPrivacy.ts'

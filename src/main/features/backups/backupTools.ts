@@ -1,4 +1,4 @@
-import type { ActionTools } from '../../core/actions/actionTools.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import type { ScopedBackups } from './backupTypes.ts'
 import type { DefinitionStore } from './clusterDefinitions/definitionStore.ts'
 import type { Settings, SettingsRequest } from './clusterDefinitions/readSettings.ts'

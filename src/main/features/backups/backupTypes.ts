@@ -1,6 +1,6 @@
 // Interfaces for accessing stored backups. `BackupStore` covers all swarms. `ScopedBackups` covers only the
 // backups that one caller may access.
-import type { BackupManifest, FileProblem, RetentionPolicy } from '../../../shared/storage/backup.ts'
+import type { BackupManifest, FileProblem, RetentionPolicy } from '#shared/storage/backup.ts'
 import type { BackupStorage } from './storage/storage.ts'
 import type { Repository, Snapshot } from './restic/repository.ts'
 

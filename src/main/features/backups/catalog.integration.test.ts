@@ -4,12 +4,12 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { backUpData } from '../../../shared/actions/backups.ts'
-import { action, type ActionInput } from '../../../shared/actions/index.ts'
-import { backupManifest, type BackupManifest } from '../../../shared/storage/backup.ts'
-import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
-import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
-import { backupAt, LEGACY } from '../../../testing/backups/backupFixture.ts'
+import { backUpData } from '#shared/actions/backups.ts'
+import { action, type ActionInput } from '#shared/actions/index.ts'
+import { backupManifest, type BackupManifest } from '#shared/storage/backup.ts'
+import type { DataWithBackups } from '#shared/storage/backupOverview.ts'
+import { connectTestApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { backupAt, LEGACY } from '#testing/backups/backupFixture.ts'
 
 const destination = 'disk'
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-catalog-'))

@@ -3,11 +3,11 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { BackupOverview } from '../../../shared/storage/backupOverview.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { BackupOverview } from '#shared/storage/backupOverview.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { connectTestApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

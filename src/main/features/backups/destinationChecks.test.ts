@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { backupAt } from '../../../testing/backups/backupFixture.ts'
-import { MemoryStorage } from '../../../testing/backups/memoryStorage.ts'
+import { AppError } from '#shared/errors.ts'
+import { backupAt } from '#testing/backups/backupFixture.ts'
+import { MemoryStorage } from '#testing/backups/memoryStorage.ts'
 import {
   checkDestinations,
   describeLastBackup,
@@ -10,7 +10,7 @@ import {
 } from './destinationChecks.ts'
 import { createDestinationMonitor, MONITOR_INTERVAL_MS } from './storage/destinationMonitor.ts'
 import type { StoredDestination } from './storage/destinationStore.ts'
-import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
+import { sampleNode, sampleState } from '#testing/state/samples.ts'
 
 const { signal } = new AbortController()
 const place = {

@@ -1,20 +1,20 @@
 // Reports to the alerts whether backups reach each destination. A destination and the rules that write to it share
 // one check, so that one outage raises one alert.
 import { createHash } from 'node:crypto'
-import type { Action } from '../../../shared/actions/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { isSound } from '../../../shared/storage/backup.ts'
-import { isAvailable } from '../../../shared/storage/backupOverview.ts'
-import { toSentence } from '../../../shared/text/strings.ts'
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
-import { pluralize } from '../../core/actions/previewText.ts'
+import type { Action } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { isSound } from '#shared/storage/backup.ts'
+import { isAvailable } from '#shared/storage/backupOverview.ts'
+import { toSentence } from '#shared/text/strings.ts'
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#shared/util/unitSizes.ts'
+import { pluralize } from '#core/actions/previewText.ts'
 import type { WorkCheck } from '../alerts/index.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { dataIdOfBackup } from './inventory/backupIdentity.ts'
 import { maskError } from './storage/destinationPrivacy.ts'
 import type { StoredDestination } from './storage/destinationStore.ts'
 import { isInUse } from './inventory/backupStatus.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 
 /** `unknown` means that the backup is due, and may still succeed soon. */
 export type RuleBackupState =

@@ -1,9 +1,9 @@
 // Checks whether a backup fits on a node's disk. Only nodes with disk metrics can be checked.
-import type { Consequence } from '../../../shared/state/operation.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { consequence } from '../../core/actions/previewText.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { consequence } from '#core/actions/previewText.ts'
 
 /** Free bytes by node id. */
 export const getFreeDiskBytes = ({

@@ -1,6 +1,6 @@
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import { checkReachability } from '../nodes/index.ts'
 
 /**

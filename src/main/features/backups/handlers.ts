@@ -1,12 +1,12 @@
 // Handlers for a cluster's backups and for destinations. Changes are written to the audit log.
-import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { BackupOverview, DestinationState } from '../../../shared/storage/backupOverview.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import type { Log } from '../../core/deps.ts'
-import type { Clusters } from '../../core/state/clusters.ts'
-import type { AuditLog } from '../../core/store/auditLog.ts'
+import type { Caller, Handlers } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { BackupOverview, DestinationState } from '#shared/storage/backupOverview.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { Log } from '#core/deps.ts'
+import type { Clusters } from '#core/state/clusters.ts'
+import type { AuditLog } from '#core/store/auditLog.ts'
 import { resolveNodes } from '../storage/index.ts'
 import { getBackupStatuses, type BackupRule } from './inventory/backupStatus.ts'
 import type { BackupStore } from './backupTypes.ts'
@@ -23,7 +23,7 @@ import { findDropsFromOtherNodes, findSizeDrops } from './maintenance/retention.
 import { pruneRepository } from './restic/prepareRepository.ts'
 import { createScopedBackups } from './scopedBackups.ts'
 import type { BackupTools } from './backupTools.ts'
-import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
+import { addAuditEntry } from '#core/store/addAuditEntry.ts'
 
 interface BackupHandlerDeps {
   readonly clusters: Clusters

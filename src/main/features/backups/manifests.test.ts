@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { MemoryStorage } from '../../../testing/backups/memoryStorage.ts'
+import { MemoryStorage } from '#testing/backups/memoryStorage.ts'
 import { chunksToStream } from './chunksToStream.ts'
 import { readManifest } from './manifests.ts'
 

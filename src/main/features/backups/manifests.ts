@@ -1,14 +1,14 @@
 // Reads and writes manifests, the JSON files that describe each backup. Manifests are not encrypted, so they
 // must not contain user data.
 import { basename } from 'node:path/posix'
-import { AppError, type ErrorCode } from '../../../shared/errors.ts'
-import { backupManifest, type BackupManifest, type RestoreTest } from '../../../shared/storage/backup.ts'
-import type { DefinitionManifest } from '../../../shared/storage/clusterDefinitionManifest.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
+import { backupManifest, type BackupManifest, type RestoreTest } from '#shared/storage/backup.ts'
+import type { DefinitionManifest } from '#shared/storage/clusterDefinitionManifest.ts'
 import { isContentPath } from './clusterDefinitions/definitionPaths.ts'
 import { cryptStream } from './encryption/encryption.ts'
 import type { BackupStorage, StoredFile } from './storage/storage.ts'
 import { namesOwnSnapshot, opensRepository, snapshotPath } from './restic/repository.ts'
-import { blamesPassphrase } from '../../../shared/state/legacyText.ts'
+import { blamesPassphrase } from '#shared/state/legacyText.ts'
 
 /**
  * Matches a backup's file name without the extension. The name is a timestamp followed by suffixes that make

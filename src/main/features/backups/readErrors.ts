@@ -1,6 +1,6 @@
 // Explains why a backup could not read a volume's files.
-import { AppError } from '../../../shared/errors.ts'
-import { formatList } from '../../core/actions/previewText.ts'
+import { AppError } from '#shared/errors.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { describeFileFailure, isDenied } from '../storage/index.ts'
 
 const MAX_NAMED_FILES = 5

@@ -1,10 +1,10 @@
 // Gives one caller access to the stored backups. New backups are tagged with the swarm and the automation
 // rule. If the caller's token is limited to this cluster, only this swarm's backups are available.
-import type { Caller } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { hasDamagedData, retentionPolicy, type RetentionPolicy } from '../../../shared/storage/backup.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import type { Log } from '../../core/deps.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { hasDamagedData, retentionPolicy, type RetentionPolicy } from '#shared/storage/backup.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import type { Log } from '#core/deps.ts'
 import type {
   BackupStore,
   ScopedBackups,

@@ -1,8 +1,8 @@
 // Finds an image in which the scripts of a restore can run.
-import type { Engine } from '../../core/docker/engine.ts'
-import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { HELPER_IMAGES } from '../../core/images/helperImage.ts'
-import { pullImage } from '../../core/images/pullImage.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
+import { HELPER_IMAGES } from '#core/images/helperImage.ts'
+import { pullImage } from '#core/images/pullImage.ts'
 import { detectImageCapabilities } from '../images/index.ts'
 
 /**

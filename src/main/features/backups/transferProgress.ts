@@ -1,8 +1,8 @@
 // Reports the progress of a large read or write once per second.
-import { pause } from '../../../shared/util/pause.ts'
-import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import type { StepProgress } from '../../core/actions/steps.ts'
-import { batchChunks } from '../../core/transfer/compression.ts'
+import { pause } from '#shared/util/pause.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import type { StepProgress } from '#core/actions/steps.ts'
+import { batchChunks } from '#core/transfer/compression.ts'
 
 const REPORT_INTERVAL_MS = 1000
 

@@ -2,9 +2,9 @@ import { buffer } from 'node:stream/consumers'
 import { zstdCompressSync } from 'node:zlib'
 import { randomBytes } from 'node:crypto'
 import { expect, it, vi } from 'vitest'
-import { FakeNode, toTar } from '../../../testing/backups/fakeNode.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import * as compression from '../../core/transfer/compressOnNode.ts'
+import { FakeNode, toTar } from '#testing/backups/fakeNode.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import * as compression from '#core/transfer/compressOnNode.ts'
 import { readArchive } from './volumeFiles.ts'
 
 it.each([

@@ -1,37 +1,37 @@
 // Reads a volume's files as a tar archive, through a helper container that mounts the volume. The
 // container is never started, so it can use any image.
 import { posix } from 'node:path'
-import { AppError } from '../../../shared/errors.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import type { ActionTools, ContainerPause } from '../../core/actions/actionTools.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
-import { readContainerArchive } from '../../core/docker/api/containers.ts'
-import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { AppError } from '#shared/errors.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import type { ActionTools, ContainerPause } from '#core/actions/actionTools.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import { readContainerArchive } from '#core/docker/api/containers.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
+import { pause } from '#shared/util/pause.ts'
 import { inspectVolume } from '../storage/index.ts'
-import { compressOnNode, type NodeCompressor } from '../../core/transfer/compressOnNode.ts'
+import { compressOnNode, type NodeCompressor } from '#core/transfer/compressOnNode.ts'
 import {
   compressStream,
   decompressStream,
   gunzipStream,
   batchChunks,
   inspectZstdStream,
-} from '../../core/transfer/compression.ts'
+} from '#core/transfer/compression.ts'
 import {
   pauseContainer,
   removeScratch,
   unpauseCommand,
   unpauseContainer,
   pausedLabel,
-} from '../../core/containers/scratchContainers.ts'
-import { startHelper } from '../../core/containers/startHelper.ts'
+} from '#core/containers/scratchContainers.ts'
+import { startHelper } from '#core/containers/startHelper.ts'
 import { fileChangedError } from './readErrors.ts'
 import { scheduleUnpause } from './create/scheduleUnpause.ts'
-import { isHostPath } from '../../../shared/storage/hostPaths.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
+import { isHostPath } from '#shared/storage/hostPaths.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 
 /** The archive includes the volume's root folder, because PostgreSQL checks that folder's owner and mode. */
 const ARCHIVE_ROOT = 'volume'

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { inspect } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { putFiles } from './writeFiles.ts'
 
 it.each([

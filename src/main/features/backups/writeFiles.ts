@@ -1,10 +1,10 @@
 // Extracts tar archives through Docker's archive API, which works as root in a container that is never started.
 import { Readable } from 'node:stream'
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
-import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
 import { describeFileFailure } from '../storage/index.ts'
 import { mountVolume } from './volumeFiles.ts'
 

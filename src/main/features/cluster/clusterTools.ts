@@ -1,6 +1,6 @@
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { KnownNode } from '../../core/nodeConnections/nodeConnections.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { KnownNode } from '#core/nodeConnections/nodeConnections.ts'
 import type { Backups } from './raftBackups/raftBackupStore.ts'
 import type { BackupKeys, UnlockKeys } from './raftBackups/unlockKeyStore.ts'
 

@@ -1,8 +1,8 @@
 // Swarm actions receive join tokens and unlock keys, so those are scrubbed from all results and errors.
-import type { ActionKind, ActionOf } from '../../../shared/actions/index.ts'
-import type { FollowPlan, StepStatus } from '../../core/actions/acceptedAction.ts'
-import type { ActionDefinition } from '../../core/actions/defineAction.ts'
-import { redactSwarmSecrets, withoutSecrets } from '../../core/docker/redactSecrets.ts'
+import type { ActionKind, ActionOf } from '#shared/actions/index.ts'
+import type { FollowPlan, StepStatus } from '#core/actions/acceptedAction.ts'
+import type { ActionDefinition } from '#core/actions/defineAction.ts'
+import { redactSwarmSecrets, withoutSecrets } from '#core/docker/redactSecrets.ts'
 import type { ClusterTools } from './clusterTools.ts'
 
 export const defineSwarmAction = <Kind extends ActionKind>(

@@ -1,9 +1,9 @@
 // Swarm membership, settings, keys and Raft backups.
 import { join } from 'node:path'
-import { createNodeConnectionTable } from '../../core/nodeConnections/nodeConnectionTable.ts'
-import type { Core } from '../../core/core.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { bindTools } from '../../core/actions/defineAction.ts'
+import { createNodeConnectionTable } from '#core/nodeConnections/nodeConnectionTable.ts'
+import type { Core } from '#core/core.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { bindTools } from '#core/actions/defineAction.ts'
 import { createFileBackups } from './raftBackups/fileBackupStore.ts'
 import { createUnlockKeyStore } from './raftBackups/unlockKeyStore.ts'
 import { swarmHandlers } from './handlers.ts'

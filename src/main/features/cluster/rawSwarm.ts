@@ -1,9 +1,9 @@
 // Reads and updates the raw swarm spec. On a version conflict, it rereads the spec and reapplies the change.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { inspectSwarm, updateSwarm } from '../../core/docker/api/system.ts'
-import { MAX_UPDATE_ATTEMPTS, retryOnConflict } from '../../core/docker/retryOnConflict.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { inspectSwarm, updateSwarm } from '#core/docker/api/system.ts'
+import { MAX_UPDATE_ATTEMPTS, retryOnConflict } from '#core/docker/retryOnConflict.ts'
 
 const integer = z.number()
 /** Lists only the fields that actions change. All others pass through untouched. */

@@ -1,10 +1,10 @@
 // Uses responses recorded from a real Docker daemon.
 import { afterEach, describe, expect, it } from 'vitest'
-import { swarmDetails as detailsModel } from '../../../shared/model/swarm/swarm.ts'
-import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import info from '../../../testing/data/engine/info.json' with { type: 'json' }
-import nodes from '../../../testing/data/engine/nodes.json' with { type: 'json' }
-import swarm from '../../../testing/data/engine/swarmWhole.json' with { type: 'json' }
+import { swarmDetails as detailsModel } from '#shared/model/swarm/swarm.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import info from '#testing/data/engine/info.json' with { type: 'json' }
+import nodes from '#testing/data/engine/nodes.json' with { type: 'json' }
+import swarm from '#testing/data/engine/swarmWhole.json' with { type: 'json' }
 import { maskToken, rootCertificate } from './swarmRecord.ts'
 import { joinTokenOf, readSwarmRole, readSwarmDetails } from './swarmDetails.ts'
 import { saveCurrentKey, readUnlockKey } from './keys/unlockKey.ts'

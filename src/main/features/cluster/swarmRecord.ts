@@ -1,9 +1,9 @@
 // Converts the GET /swarm response to `SwarmDetails` and masks the join tokens.
 import { createHash, X509Certificate } from 'node:crypto'
 import { z } from 'zod'
-import type { SwarmDetails } from '../../../shared/model/swarm/swarm.ts'
+import type { SwarmDetails } from '#shared/model/swarm/swarm.ts'
 import { settingsOf } from './settings/swarmSettings.ts'
-import { flag, list, parseRecord, text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+import { flag, list, parseRecord, text, numberOrZero } from '#core/docker/fieldSchemas.ts'
 
 const swarmRecord = z.object({
   ID: z.string().min(1),

@@ -1,11 +1,11 @@
 // Implements the `cluster.rebuild` action, which restores a cluster, a stack or a lost node's services from
 // backups.
-import { rebuildCluster, type RebuildScope } from '../../../shared/actions/clusterRebuild.ts'
-import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { consequence, formatList } from '../../core/actions/previewText.ts'
-import { defineAction } from '../../core/actions/defineAction.ts'
-import { runSteps } from '../../core/actions/steps.ts'
+import { rebuildCluster, type RebuildScope } from '#shared/actions/clusterRebuild.ts'
+import type { RebuildProposal } from '#shared/contract/rebuild.ts'
+import { AppError } from '#shared/errors.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
+import { runSteps } from '#core/actions/steps.ts'
 import { stoppable } from '../apps/index.ts'
 import { assertAccepted, dataAtRiskError, listRisks } from '../preflight/index.ts'
 import { fillCopy } from './fillCopy.ts'

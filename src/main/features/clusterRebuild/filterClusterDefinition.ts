@@ -1,12 +1,12 @@
 // Filters a backed-up cluster definition down to the objects that should be restored.
-import { AppError } from '../../../shared/errors.ts'
-import type { ClusterDefinition, SavedObject } from '../../../shared/state/clusterDefinition.ts'
-import { imageOf } from '../../core/compose/convert/updateSpec.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { usedObjects } from '../../core/compose/convert/secretsAndConfigs.ts'
-import { parseImage } from '../../core/docker/imageReference.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ClusterDefinition, SavedObject } from '#shared/state/clusterDefinition.ts'
+import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { getPath, listOf, textOf } from '#shared/util/json.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { usedObjects } from '#core/compose/convert/secretsAndConfigs.ts'
+import { parseImage } from '#core/docker/imageReference.ts'
 import { mountsOf } from '../services/index.ts'
 
 /**

@@ -1,22 +1,18 @@
 // Finds the services that depend on a lost node, and the backups of their data.
-import { AppError } from '../../../shared/errors.ts'
-import { findRestoreCandidates } from '../../../shared/storage/backup.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { localData, type Service } from '../../../shared/model/swarm/service.ts'
-import { isHostPath } from '../../../shared/storage/hostPaths.ts'
-import { isInBackup } from '../../../shared/storage/pathCoverage.ts'
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import {
-  findPinnedNodeReference,
-  isMissingHostPath,
-  nodeBoundSources,
-} from '../../../shared/swarm/lostNode.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import { AppError } from '#shared/errors.ts'
+import { findRestoreCandidates } from '#shared/storage/backup.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { localData, type Service } from '#shared/model/swarm/service.ts'
+import { isHostPath } from '#shared/storage/hostPaths.ts'
+import { isInBackup } from '#shared/storage/pathCoverage.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { findPinnedNodeReference, isMissingHostPath, nodeBoundSources } from '#shared/swarm/lostNode.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { chooseBackup, type BackupChoice, type StoredBackup } from '../backups/index.ts'
 import { isNode, needsManager } from './nodeMapping.ts'
 import { findMoveTarget } from '../storage/index.ts'
-import { replaces, resolveNode } from '../../../shared/swarm/nodeIdentity.ts'
+import { replaces, resolveNode } from '#shared/swarm/nodeIdentity.ts'
 
 export interface LostData {
   /** A volume name or a host path. */

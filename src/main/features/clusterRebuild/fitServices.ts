@@ -1,19 +1,19 @@
 // Finds the restored services that cannot start as they are, and applies the remedies that the user chose.
-import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { eligibleNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { addToNode, assignTasks, findPlacementFailure, loadsOf } from '../../../shared/swarm/placement.ts'
-import { forService, consequence } from '../../core/actions/previewText.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
+import type { ClusterDefinition } from '#shared/state/clusterDefinition.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { eligibleNodes, meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { addToNode, assignTasks, findPlacementFailure, loadsOf } from '#shared/swarm/placement.ts'
+import { forService, consequence } from '#core/actions/previewText.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { replicasOf, type RawSpec } from '#core/state/read/rawService.ts'
 import { formatPlacementFailures, toPlaceable } from '../services/index.ts'
 import { constraintsOf, withConstraints } from '../storage/index.ts'
-import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
+import { isStoppedSpec } from '#core/state/read/stoppedSpec.ts'
 import { checkDigests } from './missingDigests.ts'
 import { mustKeep, pinSpec, placementOf, weighUnmet } from './nodeMapping.ts'
 import type { RebuildOptions } from './rebuildPlan.ts'
 import type { RebuildContext } from './rebuildTools.ts'
-import { isImageConstraint } from '../../../shared/swarm/imageConstraint.ts'
+import { isImageConstraint } from '#shared/swarm/imageConstraint.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 

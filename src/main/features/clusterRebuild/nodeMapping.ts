@@ -1,14 +1,14 @@
 // Maps each node in a backup to a node of the current swarm, and rewrites references to the old nodes.
-import { readAppRecord, toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { eligibleNodes, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { readAppRecord, toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ClusterDefinition } from '#shared/state/clusterDefinition.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { eligibleNodes, labelKeyOf, meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'
 import { pinConstraints } from '../backups/index.ts'
 import { constraintsOf, withConstraints } from '../storage/index.ts'
-import { isImageConstraint } from '../../../shared/swarm/imageConstraint.ts'
+import { isImageConstraint } from '#shared/swarm/imageConstraint.ts'
 
 export type OldNode = Pick<SwarmNode, 'id' | 'hostname' | 'role' | 'architecture' | 'labels'>
 export type NodeMapping = ReadonlyArray<{ readonly from: OldNode; readonly to: SwarmNode }>

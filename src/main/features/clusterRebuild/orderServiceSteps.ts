@@ -1,10 +1,10 @@
 // Creates and checks the restored services in their start order.
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { Step } from '../../core/actions/steps.ts'
-import { rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
-import { toHeldSpec, withoutHold } from '../../core/state/read/heldJob.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
+import { AppError } from '#shared/errors.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { Step } from '#core/actions/steps.ts'
+import { rawSpec, type RawSpec } from '#core/state/read/rawService.ts'
+import { toHeldSpec, withoutHold } from '#core/state/read/heldJob.ts'
 import { findMigrations, readStartOrder } from '../stacks/index.ts'
 import { isolateFailures } from './rebuildPlan.ts'
 

@@ -1,24 +1,18 @@
 // Runs whole restores on a `MemorySwarm`. Loading a backup and inspecting a container are stubs.
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { rebuildCluster } from '../../../shared/actions/clusterRebuild.ts'
-import { readAppRecord, toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
-import type { AllTools } from '../../../testing/actions/actionDepsFixture.ts'
-import { keychain } from '../../../testing/appFixture.ts'
-import { backupAt } from '../../../testing/backups/backupFixture.ts'
-import { definitionWith, savedData } from '../../../testing/backups/definitionFixture.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import {
-  folder,
-  MemorySwarm,
-  specOf,
-  volume,
-  type ServiceOptions,
-} from '../../../testing/engine/memorySwarm.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { openMemoryDatabase } from '../../core/store/database.ts'
-import { Secrets } from '../../core/store/secrets.ts'
+import { rebuildCluster } from '#shared/actions/clusterRebuild.ts'
+import { readAppRecord, toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ClusterDefinition } from '#shared/state/clusterDefinition.ts'
+import type { AllTools } from '#testing/actions/actionDepsFixture.ts'
+import { keychain } from '#testing/appFixture.ts'
+import { backupAt } from '#testing/backups/backupFixture.ts'
+import { definitionWith, savedData } from '#testing/backups/definitionFixture.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { folder, MemorySwarm, specOf, volume, type ServiceOptions } from '#testing/engine/memorySwarm.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
+import { Secrets } from '#core/store/secrets.ts'
 import * as apps from '../apps/index.ts'
 import * as backupsFeature from '../backups/index.ts'
 import * as stacksFeature from '../stacks/index.ts'

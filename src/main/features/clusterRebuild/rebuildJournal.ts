@@ -1,10 +1,10 @@
 // Stores the progress of a restore, so that the restore can resume after an interruption. The journal holds
 // only the information that cannot be read from the swarm.
 import { z } from 'zod'
-import { isWithin } from '../../../shared/storage/hostPaths.ts'
-import type { Core } from '../../core/core.ts'
-import { storedDocument } from '../../core/store/database.ts'
-import { owners } from '../../core/store/secrets.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import type { Core } from '#core/core.ts'
+import { storedDocument } from '#core/store/database.ts'
+import { owners } from '#core/store/secrets.ts'
 
 const stringMap = z.record(z.string(), z.string())
 const progressSchema = z.object({

@@ -1,11 +1,11 @@
 // Tests the advice about a server that has joined again, with or without its data.
 import { expect, test } from 'vitest'
-import { explainPlacement } from '../../../shared/state/explainPlacement.ts'
-import { constraintFor, resolveNode } from '../../../shared/swarm/nodeIdentity.ts'
-import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
-import { stub } from '../../../testing/stub.ts'
-import { noDataFacts } from '../../core/state/health/dataFacts.ts'
-import { nodeFindings } from '../../core/state/health/nodeFindings.ts'
+import { explainPlacement } from '#shared/state/explainPlacement.ts'
+import { constraintFor, resolveNode } from '#shared/swarm/nodeIdentity.ts'
+import { sampleNode, sampleService, sampleState } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
+import { noDataFacts } from '#core/state/health/dataFacts.ts'
+import { nodeFindings } from '#core/state/health/nodeFindings.ts'
 import { findLostData } from './findLostData.ts'
 
 const labels = { db: 'true' }

@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream'
 import { expect, it, vi } from 'vitest'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { MemorySwarm, specOf } from '../../../testing/engine/memorySwarm.ts'
-import { runToEnd } from '../../core/actions/steps.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { MemorySwarm, specOf } from '#testing/engine/memorySwarm.ts'
+import { runToEnd } from '#core/actions/steps.ts'
 import { restoreImageStep } from './restoreImages.ts'
 
 it.each([{ error: 'no space left' }, { stream: 'Error unpacking image web: no space left' }])(

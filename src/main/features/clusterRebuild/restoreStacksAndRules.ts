@@ -1,11 +1,11 @@
 // Restores the stack files and automation rules that Swarmdeck stores. References to old nodes are replaced
 // with references to the new nodes.
 import { createHash, randomUUID } from 'node:crypto'
-import type { TransferredRevision } from '../../../shared/state/alwaysOn.ts'
-import { automationRule, type AutomationRule } from '../../../shared/state/automation.ts'
-import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
-import { isRecord, stableStringify } from '../../../shared/util/json.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
+import type { TransferredRevision } from '#shared/state/alwaysOn.ts'
+import { automationRule, type AutomationRule } from '#shared/state/automation.ts'
+import type { ClusterDefinition } from '#shared/state/clusterDefinition.ts'
+import { isRecord, stableStringify } from '#shared/util/json.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { canonicalizeSpec, digestsOf, serviceFields } from '../services/index.ts'
 import { importRevisions, revisionDocument, type StackStores, getSavedVariables } from '../stacks/index.ts'
 import { mapConstraints, mapReference, mapSpec, type NodeMapping } from './nodeMapping.ts'

@@ -1,15 +1,15 @@
 // Restores backups into new volumes and host paths. Also recognizes the volumes that an interrupted restore created.
 import { randomUUID } from 'node:crypto'
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Consequence } from '../../../shared/state/operation.ts'
-import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import { getPath } from '../../../shared/util/json.ts'
-import { consequence } from '../../core/actions/previewText.ts'
-import type { Step } from '../../core/actions/steps.ts'
-import { pullImage } from '../../core/images/pullImage.ts'
-import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { getPath } from '#shared/util/json.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import type { Step } from '#core/actions/steps.ts'
+import { pullImage } from '#core/images/pullImage.ts'
+import { imageOf, type RawSpec } from '#core/state/read/rawService.ts'
 import {
   checkDiskSpace,
   restoreIntoNewVolume,
@@ -22,9 +22,9 @@ import { readHostPathState, type RestoredHostPath } from './hostPathState.ts'
 import { journalKey } from './rebuildJournal.ts'
 import { formatTime } from './rebuildPlan.ts'
 import type { RebuildContext, RebuildTools } from './rebuildTools.ts'
-import { bindOptions } from '../../../shared/storage/hostPaths.ts'
-import { inspectRawVolume } from '../../core/docker/api/volumes.ts'
-import { orNull } from '../../core/docker/notFound.ts'
+import { bindOptions } from '#shared/storage/hostPaths.ts'
+import { inspectRawVolume } from '#core/docker/api/volumes.ts'
+import { orNull } from '#core/docker/notFound.ts'
 
 const REBUILD_LABEL = 'swarmdeck.rebuild'
 

@@ -1,5 +1,5 @@
 // Runs `compose up` and `compose down`.
-import { defineAction } from '../../core/actions/defineAction.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
 import { projectDown, projectUp } from './projectActions.ts'
 import { projectPreview } from './projectPreview.ts'
 import type { ProjectTools } from './projectTools.ts'

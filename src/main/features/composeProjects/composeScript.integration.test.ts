@@ -5,8 +5,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { createFileEntry, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { createFileEntry, createTarStream, type TarEntry } from '#core/docker/tar.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
 import {
   describeFileChanges,
   downScript,
@@ -17,7 +17,7 @@ import {
 } from './composeScript.ts'
 import type { ComposeCli } from './findCompose.ts'
 import { mountsFile, createProjectBundle, keepListFile } from './projectBundle.ts'
-import { needs } from '../../../testing/platform/needs.ts'
+import { needs } from '#testing/platform/needs.ts'
 
 const { signal } = new AbortController()
 const busybox = '/bin/busybox'

@@ -1,8 +1,8 @@
 // Shell scripts that unpack a project on the host and run Compose. Secrets never appear on a command line.
 // Files are sent as a tar archive on stdin. Variables are embedded in the script, which is also sent on
 // stdin.
-import type { ComposeProject } from '../../../shared/contract/standalone.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import type { ComposeProject } from '#shared/contract/standalone.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 import { isComposeV1, type ComposeCli } from './findCompose.ts'
 import { temporaryConfigLines } from './temporaryCredentials.ts'
 import { mountsFile, keepListFile, type ProjectBundle } from './projectBundle.ts'

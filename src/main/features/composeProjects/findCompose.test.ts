@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { bodiesByPath, fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { downScript, unpackScript, upScript } from './composeScript.ts'
 import { findCompose } from './findCompose.ts'
 import { createProjectBundle } from './projectBundle.ts'

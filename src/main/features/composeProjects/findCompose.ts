@@ -1,10 +1,10 @@
 // Detects `docker compose` or `docker-compose` on a host, and whether it needs root to reach Docker.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { readInfo } from '../../core/docker/api/system.ts'
-import type { Host, Shell } from '../../core/hosts/host.ts'
+import { AppError } from '#shared/errors.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readInfo } from '#core/docker/api/system.ts'
+import type { Host, Shell } from '#core/hosts/host.ts'
 
 export interface ComposeCli {
   readonly shell: Shell

@@ -1,7 +1,7 @@
 // Manages Compose projects, and converts them to stacks.
-import { socketOf } from '../../core/dockerEndpoints/endpoint.ts'
-import type { Core } from '../../core/core.ts'
-import { bindTools } from '../../core/actions/defineAction.ts'
+import { socketOf } from '#core/dockerEndpoints/endpoint.ts'
+import type { Core } from '#core/core.ts'
+import { bindTools } from '#core/actions/defineAction.ts'
 import { ExpiringStore } from '../images/index.ts'
 import { standaloneHandlers } from './handlers.ts'
 import type { ProjectBundle } from './projectBundle.ts'

@@ -1,7 +1,7 @@
 // Inspects a project on its host before an update: which files were already uploaded, and which variables are
 // set.
 import { dirname, join } from 'node:path/posix'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 import { projectFolderLine } from './composeScript.ts'
 import type { ComposeCli } from './findCompose.ts'
 import type { ProjectBundle } from './projectBundle.ts'

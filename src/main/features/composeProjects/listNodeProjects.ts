@@ -1,5 +1,5 @@
-import type { Host } from '../../core/hosts/host.ts'
-import type { ClusterReader } from '../../core/state/clusterReader.ts'
+import type { Host } from '#core/hosts/host.ts'
+import type { ClusterReader } from '#core/state/clusterReader.ts'
 import { queryNodes } from '../nodes/index.ts'
 import { listProjects } from './listProjects.ts'
 

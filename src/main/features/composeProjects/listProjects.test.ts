@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { listProjects } from './listProjects.ts'
 
 it.each([

@@ -1,9 +1,9 @@
 // Lists Compose projects from container labels, as `docker compose ls` and `ps` do.
 import { z } from 'zod'
-import type { ComposeProject, ProjectContainer } from '../../../shared/contract/standalone.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { listContainers } from '../../core/docker/api/containers.ts'
-import { getContainerProject } from '../../../shared/util/dockerLabels.ts'
+import type { ComposeProject, ProjectContainer } from '#shared/contract/standalone.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { listContainers } from '#core/docker/api/containers.ts'
+import { getContainerProject } from '#shared/util/dockerLabels.ts'
 
 const containerRecord = z.looseObject({
   Id: z.string(),

@@ -1,9 +1,9 @@
 import { afterEach, expect, it } from 'vitest'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
 import { createProjectBundle } from './projectBundle.ts'
-import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
 import { projectPreview } from './projectPreview.ts'
 import { projectUp } from './projectActions.ts'
 

@@ -1,9 +1,9 @@
 // Starts and stops Compose projects, using the host's own Compose.
-import { AppError } from '../../../shared/errors.ts'
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { createTarStream } from '../../core/docker/tar.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { Host, ShellResult } from '../../core/hosts/host.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { createTarStream } from '#core/docker/tar.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { Host, ShellResult } from '#core/hosts/host.ts'
 import {
   describeFileChanges,
   downScript,
@@ -16,14 +16,14 @@ import {
 import { findCompose, type ComposeCli } from './findCompose.ts'
 import { findSavedCredentials, buildTemporaryConfig } from './temporaryCredentials.ts'
 import { listProjects } from './listProjects.ts'
-import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { runSteps, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
-import { createLineSplitter, streamOutput } from '../../core/actions/streamOutput.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { runSteps, type StepProgress, type Outcome, type Step } from '#core/actions/steps.ts'
+import { createLineSplitter, streamOutput } from '#core/actions/streamOutput.ts'
 import type { ProjectTools } from './projectTools.ts'
 import { getProjectHost } from './projectNode.ts'
-import type { ComposeProject } from '../../../shared/contract/standalone.ts'
+import type { ComposeProject } from '#shared/contract/standalone.ts'
 
 /**
  * Uploads the files that an earlier request collected, and runs `compose up`. The files are held for a

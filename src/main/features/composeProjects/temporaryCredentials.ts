@@ -1,12 +1,12 @@
 // Passes saved registry credentials to one Compose run, in a temporary Docker config that is then deleted.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { normalizeRegistry } from '../../../shared/model/containers/registry.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../core/docker/engine.ts'
+import { AppError } from '#shared/errors.ts'
+import { normalizeRegistry } from '#shared/model/containers/registry.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { checkCredentials } from '../registries/index.ts'
-import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
-import { parseImage } from '../../core/docker/imageReference.ts'
+import type { RegistryAuthConfig } from '#core/images/credentials.ts'
+import { parseImage } from '#core/docker/imageReference.ts'
 import type { ComposeCli } from './findCompose.ts'
 
 const CHECK_TIMEOUT_MS = 10_000

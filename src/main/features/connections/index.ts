@@ -1,6 +1,6 @@
 // Saved connections to clusters.
-import type { Core } from '../../core/core.ts'
-import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
+import type { Core } from '#core/core.ts'
+import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
 import { connectionsHandlers, type HandlerDeps } from './handlers.ts'
 import { replaceRemovedManagers } from './replaceRemovedManagers.ts'
 

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest'
-import { stub } from '../../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import { replaceRemovedManagers } from './replaceRemovedManagers.ts'
 
 it.each([

@@ -1,7 +1,7 @@
-import { isLive } from '../../../shared/model/connection.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import type { Core } from '../../core/core.ts'
-import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
+import { isLive } from '#shared/model/connection.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { Core } from '#core/core.ts'
+import { addAuditEntry } from '#core/store/addAuditEntry.ts'
 
 /** If a connection's saved manager was removed from the swarm, saves the manager that it has failed over to. */
 export async function replaceRemovedManagers(

@@ -1,35 +1,30 @@
 // Adds a database to an app: creates a secret, a network and a service with a volume, then attaches the app.
 import { randomBytes } from 'node:crypto'
-import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
-import { createNetwork as networkAction } from '../../../shared/actions/networks.ts'
-import {
-  engines,
-  formatMajorVersion,
-  majorOf,
-  defaultImage,
-} from '../../../shared/databases/databaseEngines.ts'
+import { commandLine, type ActionOf } from '#shared/actions/index.ts'
+import { createNetwork as networkAction } from '#shared/actions/networks.ts'
+import { engines, formatMajorVersion, majorOf, defaultImage } from '#shared/databases/databaseEngines.ts'
 import {
   listRetainedSecrets,
   sortNodesByFreeSpace,
   passwordSecretName,
   defaultDatabaseName,
-} from '../../../shared/databases/databaseStateLabels.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import { withoutDigest } from '../../../shared/text/strings.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { consequence } from '../../core/actions/previewText.ts'
-import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
-import type { Step } from '../../core/actions/steps.ts'
+} from '#shared/databases/databaseStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import { defineAction, type ActionContext } from '#core/actions/defineAction.ts'
+import type { Step } from '#core/actions/steps.ts'
 import { readFailedTaskLog } from './failedTaskLog.ts'
-import { resolveImage } from '../../core/images/resolveImage.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { readService } from '../../core/state/read/rawService.ts'
-import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
-import { finishRequest } from '../../core/docker/finishRequestAfterAbort.ts'
-import { orNull } from '../../core/docker/notFound.ts'
+import { resolveImage } from '#core/images/resolveImage.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { readService } from '#core/state/read/rawService.ts'
+import { listObjects } from '#core/state/read/secretsAndConfigs.ts'
+import { finishRequest } from '#core/docker/finishRequestAfterAbort.ts'
+import { orNull } from '#core/docker/notFound.ts'
 import { createNetwork } from '../networks/index.ts'
 import { postObject } from '../secrets/index.ts'
 import { draftToSpec, toNewService, createService } from '../services/index.ts'

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { expect, it, onTestFinished } from 'vitest'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { loadDatabase } from '../backups/index.ts'
 import { createVolume } from '../storage/index.ts'
 

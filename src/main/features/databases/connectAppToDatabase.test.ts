@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleService, sampleState } from '../../../testing/state/samples.ts'
-import { runToEnd } from '../../core/actions/steps.ts'
-import { rawService } from '../../core/state/read/rawService.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleService, sampleState } from '#testing/state/samples.ts'
+import { runToEnd } from '#core/actions/steps.ts'
+import { rawService } from '#core/state/read/rawService.ts'
 import { attachStep, withoutAccess } from './connectAppToDatabase.ts'
 
 const record = {

@@ -1,6 +1,6 @@
 // Gives an app access to a database through a network and environment variables. The password is passed as a
 // variable or as a file.
-import { isApp } from '../../../shared/apps/appStateLabels.ts'
+import { isApp } from '#shared/apps/appStateLabels.ts'
 import {
   connectionVariables,
   passwordFile,
@@ -8,12 +8,12 @@ import {
   passwordSecretName,
   variableNames,
   type DatabaseRecord,
-} from '../../../shared/databases/databaseStateLabels.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { Consequence } from '../../../shared/state/operation.ts'
-import { consequence, formatList } from '../../core/actions/previewText.ts'
-import type { ActionContext } from '../../core/actions/defineAction.ts'
-import type { Step } from '../../core/actions/steps.ts'
+} from '#shared/databases/databaseStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import type { Step } from '#core/actions/steps.ts'
 import {
   attachNetwork,
   attachmentsOf,
@@ -27,11 +27,11 @@ import {
   withEnv,
   withSecrets,
 } from '../apps/index.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { orNull } from '../../core/docker/notFound.ts'
-import { inspectNetwork } from '../../core/state/read/networkDetails.ts'
-import { readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { normalizeNetwork } from '../../core/state/records/networkRecord.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { orNull } from '#core/docker/notFound.ts'
+import { inspectNetwork } from '#core/state/read/networkDetails.ts'
+import { readService, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
+import { normalizeNetwork } from '#core/state/records/networkRecord.ts'
 import { updateServiceSpec } from '../services/index.ts'
 import { updateAndWait } from './databaseSteps.ts'
 import type { FoundDatabase } from './findDatabase.ts'

@@ -1,9 +1,9 @@
 import { buffer } from 'node:stream/consumers'
 import { expect, it, vi } from 'vitest'
-import { engineAt } from '../../../testing/engine/fakeEngine.ts'
-import { runToEnd } from '../../core/actions/steps.ts'
+import { engineAt } from '#testing/engine/fakeEngine.ts'
+import { runToEnd } from '#core/actions/steps.ts'
 import * as backups from '../backups/index.ts'
-import * as scratchContainers from '../../core/containers/scratchContainers.ts'
+import * as scratchContainers from '#core/containers/scratchContainers.ts'
 import { copyDatabase } from './copyDatabase.ts'
 
 it.each([

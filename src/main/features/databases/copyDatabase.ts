@@ -2,8 +2,8 @@
 import { mkdtemp, open, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { AppError } from '../../../shared/errors.ts'
-import type { StepProgress } from '../../core/actions/steps.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StepProgress } from '#core/actions/steps.ts'
 import {
   databaseTools,
   dumpDatabase,
@@ -12,8 +12,8 @@ import {
   withTransferProgress,
   type NewServer,
 } from '../backups/index.ts'
-import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { cleanUpScratch } from '../../core/containers/scratchContainers.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
+import { cleanUpScratch } from '#core/containers/scratchContainers.ts'
 import type { RunningContainer } from './findDatabase.ts'
 
 /** Returns a summary of the loaded data, such as `1 database, 42 tables`. Throws if the dump or the load fails. */

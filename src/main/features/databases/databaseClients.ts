@@ -1,15 +1,15 @@
 // Finds the services that can write to a database, and makes sure that none is running during a dump.
-import { sharesNetwork } from '../../../shared/databases/databaseStateLabels.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { isIdleRunOnce, type Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { StepProgress } from '../../core/actions/steps.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import { sharesNetwork } from '#shared/databases/databaseStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import { isIdleRunOnce, type Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { StepProgress } from '#core/actions/steps.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import type { StoppedService } from '../storage/index.ts'
 import { tasksOf, type FoundDatabase } from './findDatabase.ts'
-import { pollAttempts } from '../../core/jobs/waitUntil.ts'
+import { pollAttempts } from '#core/jobs/waitUntil.ts'
 
 /** Returns the database's possible clients, which are all services that share a network with it. */
 export const clientsOf = (

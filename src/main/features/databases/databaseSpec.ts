@@ -1,23 +1,23 @@
 // Builds the service spec of a new database, or changes an existing spec to use another volume and image.
 import { z } from 'zod'
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { engines, majorOf, type DatabaseEngine } from '../../../shared/databases/databaseEngines.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { engines, majorOf, type DatabaseEngine } from '#shared/databases/databaseEngines.ts'
 import {
   databaseLabel,
   passwordFile,
   passwordSecretName,
   type DatabaseRecord,
   type StoredData,
-} from '../../../shared/databases/databaseStateLabels.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { serviceDraft, type ServiceDraft } from '../../../shared/services/serviceSpec.ts'
-import { SECOND_NS } from '../../../shared/util/unitSizes.ts'
+} from '#shared/databases/databaseStateLabels.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { serviceDraft, type ServiceDraft } from '#shared/services/serviceSpec.ts'
+import { SECOND_NS } from '#shared/util/unitSizes.ts'
 import { labelsOf, variablesOf, withContainer, withEnv } from '../apps/index.ts'
 import { buildHealthCheck, getHealthTiming } from '../images/index.ts'
 import { backupLabel, databaseStorage } from '../backups/index.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { serverConfigs } from './serverConfigs.ts'
-import { constraintFor } from '../../../shared/swarm/nodeIdentity.ts'
+import { constraintFor } from '#shared/swarm/nodeIdentity.ts'
 
 /**
  * PostgreSQL's parallel queries need more than the default 64 MiB of /dev/shm. Swarm services do not support

@@ -1,9 +1,9 @@
 // Steps shared by the database actions: update a service and wait for it to converge.
-import type { Action } from '../../../shared/actions/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
-import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
-import { retryRequest } from '../../core/actions/retryRequest.ts'
+import type { Action } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AcceptedAction, StepTools } from '#core/actions/acceptedAction.ts'
+import { watchServiceUpdate } from '#core/actions/watchServiceUpdate.ts'
+import { retryRequest } from '#core/actions/retryRequest.ts'
 import {
   runSteps,
   watch,
@@ -11,7 +11,7 @@ import {
   type StepProgress,
   type Outcome,
   type Step,
-} from '../../core/actions/steps.ts'
+} from '#core/actions/steps.ts'
 import { updateServiceSpec, type SpecChange } from '../services/index.ts'
 
 interface ServiceRef {

@@ -1,11 +1,11 @@
 // Tests the validation of database actions through the whole application, on the demo swarm. For tests with
 // real databases, see databases.lab.ts.
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { databaseLabel } from '../../../shared/databases/databaseStateLabels.ts'
-import { rawSpec } from '../../core/state/read/rawService.ts'
-import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { databaseLabel } from '#shared/databases/databaseStateLabels.ts'
+import { rawSpec } from '#core/state/read/rawService.ts'
+import { connectTestApp, formatOperation, type LabApp } from '#testing/lab/labApp.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 import { checkManagedVersion, limitUpdateStep } from '../services/databaseVersionGuard.ts'
 import { withImage } from '../services/changeImage.ts'
 import { withData } from './databaseSpec.ts'

@@ -1,6 +1,6 @@
-import { readTasks } from '../../core/actions/readTasks.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { readLogTail } from '../../core/logs/readLogTail.ts'
+import { readTasks } from '#core/actions/readTasks.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readLogTail } from '#core/logs/readLogTail.ts'
 
 /** Returns the last lines of the most recently failed task, or none if no task failed. */
 export async function readFailedTaskLog(

@@ -1,13 +1,13 @@
 // Checks whether a node can run MongoDB. The previews for adding and upgrading a database use this check.
 import { z } from 'zod'
-import { byName } from '../../../shared/text/naturalSort.ts'
-import { engines, majorOf, type DatabaseEngine } from '../../../shared/databases/databaseEngines.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { consequence } from '../../core/actions/previewText.ts'
-import type { ActionContext } from '../../core/actions/defineAction.ts'
-import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
-import { readInfo } from '../../core/docker/api/system.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import { engines, majorOf, type DatabaseEngine } from '#shared/databases/databaseEngines.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { parseRecord, text } from '#core/docker/fieldSchemas.ts'
+import { readInfo } from '#core/docker/api/system.ts'
 import { engineOn } from './findDatabase.ts'
 
 const infoRecord = z.object({ KernelVersion: text })

@@ -3,9 +3,9 @@ import {
   passwordSecretName,
   withRetainedLabel,
   type RetainedDatabase,
-} from '../../../shared/databases/databaseStateLabels.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import type { Engine } from '../../core/docker/engine.ts'
+} from '#shared/databases/databaseStateLabels.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { labelSecretOrConfig, readObject } from '../secrets/index.ts'
 
 export function getMountedSecret(database: string, spec: ServiceSpec): string {

@@ -1,6 +1,6 @@
 // Describes the app restarts that database actions cause, for the preflight.
-import type { ActionContext } from '../../core/actions/defineAction.ts'
-import type { Proposal } from '../../core/actions/proposal.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import type { Proposal } from '#core/actions/proposal.ts'
 import { findService } from '../apps/index.ts'
 import { toSpecChange } from '../services/index.ts'
 import { planAppDetach } from './connectAppToDatabase.ts'

@@ -1,5 +1,5 @@
 // Environment variables, data folders and health checks for each database's official image.
-import { databaseUser, type DatabaseEngine } from '../../../shared/databases/databaseEngines.ts'
+import { databaseUser, type DatabaseEngine } from '#shared/databases/databaseEngines.ts'
 import type { DatabaseKind } from '../backups/index.ts'
 
 export interface ServerConfig {

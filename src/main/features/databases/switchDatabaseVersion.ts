@@ -1,12 +1,12 @@
 // Switches a database to another stored version, which has its own volume and image. This undoes or redoes
 // an upgrade.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { formatMajorVersion } from '../../../shared/databases/databaseEngines.ts'
-import type { StoredData } from '../../../shared/databases/databaseStateLabels.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { consequence } from '../../core/actions/previewText.ts'
-import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
-import type { RawService } from '../../core/state/read/rawService.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { formatMajorVersion } from '#shared/databases/databaseEngines.ts'
+import type { StoredData } from '#shared/databases/databaseStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import { defineAction, type ActionContext } from '#core/actions/defineAction.ts'
+import type { RawService } from '#core/state/read/rawService.ts'
 import { updateServiceSpec, prepareImage, staleValueError } from '../services/index.ts'
 import { volumeOf, withData } from './databaseSpec.ts'
 import {

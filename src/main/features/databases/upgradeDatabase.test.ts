@@ -1,15 +1,15 @@
 // Tests the actions that replace or remove a database's data. PostgreSQL 16 runs on node1, with the volume db-16.
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
 import {
   databaseLabel,
   readDatabaseRecord,
   withRetainedLabel,
-} from '../../../shared/databases/databaseStateLabels.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { MemorySwarm, volume, type ServiceOptions } from '../../../testing/engine/memorySwarm.ts'
-import * as containerExec from '../../core/docker/containerExec.ts'
-import { imageOf } from '../../core/state/read/rawService.ts'
+} from '#shared/databases/databaseStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import { MemorySwarm, volume, type ServiceOptions } from '#testing/engine/memorySwarm.ts'
+import * as containerExec from '#core/docker/containerExec.ts'
+import { imageOf } from '#core/state/read/rawService.ts'
 import { labelsOf, withContainer } from '../apps/index.ts'
 import { databaseActions } from './actions.ts'
 import * as copy from './copyDatabase.ts'

@@ -2,23 +2,23 @@
 // The old volume is kept. The upgrade is complete once the new version accepts the app's credentials. A
 // failure or cancellation before that point rolls the upgrade back.
 import { z } from 'zod'
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { formatMajorVersion, majorOf, findUpgradeProblem } from '../../../shared/databases/databaseEngines.ts'
-import { passwordFile } from '../../../shared/databases/databaseStateLabels.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import { withoutDigest } from '../../../shared/text/strings.ts'
-import { consequence, formatList } from '../../core/actions/previewText.ts'
-import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
-import type { Step } from '../../core/actions/steps.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { formatMajorVersion, majorOf, findUpgradeProblem } from '#shared/databases/databaseEngines.ts'
+import { passwordFile } from '#shared/databases/databaseStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import { defineAction, type ActionContext } from '#core/actions/defineAction.ts'
+import type { Step } from '#core/actions/steps.ts'
 import {
   describeLostSettings,
   getFreeDiskBytes,
   readPostgresSettings,
   type NewServer,
 } from '../backups/index.ts'
-import { pullImage } from '../../core/images/pullImage.ts'
-import { imageOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { pullImage } from '#core/images/pullImage.ts'
+import { imageOf, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
 import { prepareImage, staleValueError } from '../services/index.ts'
 import {
   createVolume,

@@ -1,7 +1,7 @@
 // Stores drafts in the secret store, because any part of a draft can contain a password.
-import { draftId, type DraftId, type StoredDraft } from '../../../shared/contract/drafts.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { owners, type Secrets } from '../../core/store/secrets.ts'
+import { draftId, type DraftId, type StoredDraft } from '#shared/contract/drafts.ts'
+import { AppError } from '#shared/errors.ts'
+import { owners, type Secrets } from '#core/store/secrets.ts'
 
 /** The limits apply to one token in one cluster. */
 const MAX_DRAFTS = 200

@@ -1,6 +1,6 @@
 // Keeps unsaved form input across closed windows, restarts and crashes.
-import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import type { Core } from '../../core/core.ts'
+import type { Caller, Handlers } from '#shared/contract/index.ts'
+import type { Core } from '#core/core.ts'
 import type { Operations } from '../operations/index.ts'
 import { DraftStore } from './draftStore.ts'
 

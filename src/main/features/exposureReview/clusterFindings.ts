@@ -1,14 +1,14 @@
 // Builds security findings from the cluster state and the results of the node checks. Nodes with the same
 // problem share one finding.
 import { isIP } from 'node:net'
-import type { ExposureFinding, ExposureReview } from '../../../shared/state/exposure.ts'
-import { getNodeAddress, type SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { PublishedPort } from '../../../shared/model/swarm/service.ts'
-import { isLoopbackOrUnspecified, isNonPublicAddress, isWithin } from '../../../shared/network/addresses.ts'
-import type { Exposure } from '../../../shared/state/serviceExposure.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { hasEngineBug } from '../../core/docker/engineBugs.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { ExposureFinding, ExposureReview } from '#shared/state/exposure.ts'
+import { getNodeAddress, type SwarmNode } from '#shared/model/swarm/node.ts'
+import type { PublishedPort } from '#shared/model/swarm/service.ts'
+import { isLoopbackOrUnspecified, isNonPublicAddress, isWithin } from '#shared/network/addresses.ts'
+import type { Exposure } from '#shared/state/serviceExposure.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { hasEngineBug } from '#core/docker/engineBugs.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { listExtraAddresses } from '../firewall/index.ts'
 import type { NodeResult } from './nodeChecks.ts'
 

@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { contract } from '../../../shared/contract/index.ts'
-import { localClient } from '../../../shared/rpc/localClient.ts'
-import { findServiceExposures, toExposedService } from '../../../shared/state/serviceExposure.ts'
-import { testApp } from '../../../testing/appFixture.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import { sampleNetwork, sampleNode, sampleService } from '../../../testing/shared/samples.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { findServiceExposures, toExposedService } from '#shared/state/serviceExposure.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
+import { sampleNetwork, sampleNode, sampleService } from '#testing/shared/samples.ts'
 import { findNodeExposures, findUnencryptedOverlays } from './clusterFindings.ts'
 
 const socket = { Mounts: [{ Type: 'bind', Source: '/var/run/docker.sock', ReadOnly: true }] }

@@ -1,14 +1,14 @@
 // Builds a cluster's exposure review, which lists its security findings. Also records dismissed findings.
 import { z } from 'zod'
-import type { HandlerContext, Handlers } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { exposureFinding, type ExposureReview } from '../../../shared/state/exposure.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { byName } from '../../../shared/text/naturalSort.ts'
-import { firstOf } from '../../../shared/util/streams.ts'
-import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
-import type { Core } from '../../core/core.ts'
-import { storedDocument } from '../../core/store/database.ts'
+import type { HandlerContext, Handlers } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { exposureFinding, type ExposureReview } from '#shared/state/exposure.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import { firstOf } from '#shared/util/streams.ts'
+import { DEFAULT_DATA_PATH_PORT } from '#shared/model/swarm/swarm.ts'
+import type { Core } from '#core/core.ts'
+import { storedDocument } from '#core/store/database.ts'
 import {
   findNodeExposures,
   findUnencryptedOverlays,
@@ -18,7 +18,7 @@ import {
 } from './clusterFindings.ts'
 import { NodeChecks } from './nodeChecks.ts'
 import { findInServices } from './serviceFindings.ts'
-import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
+import { addAuditEntry } from '#core/store/addAuditEntry.ts'
 
 export interface ExposureDeps {
   readonly operations: () => readonly Operation[]

@@ -1,17 +1,17 @@
 // Adds the user's public key to nodes. It only appends to authorized_keys, so it cannot lock anyone out.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { consequence, formatList, pluralize } from '../../core/actions/previewText.ts'
-import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
-import { runSteps, type Step } from '../../core/actions/steps.ts'
-import { ADD_KEY_SCRIPT } from '../../core/hosts/authorizedKeys.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { expandPath } from '../../core/platform/paths.ts'
-import { parseHostKey } from '../../core/ssh/hostKeys.ts'
-import { getNode } from '../../core/state/read/nodes.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { consequence, formatList, pluralize } from '#core/actions/previewText.ts'
+import { defineAction, type ActionContext } from '#core/actions/defineAction.ts'
+import { runSteps, type Step } from '#core/actions/steps.ts'
+import { ADD_KEY_SCRIPT } from '#core/hosts/authorizedKeys.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { expandPath } from '#core/platform/paths.ts'
+import { parseHostKey } from '#core/ssh/hostKeys.ts'
+import { getNode } from '#core/state/read/nodes.ts'
 
 type InstallAction = ActionOf<'cluster.installSshKey'>
 
@@ -23,7 +23,7 @@ const NODE_TIMEOUT_MS = 90_000
  */
 async function readKeyLine({ keyFile, passphrase }: InstallAction, homeDir: string): Promise<string> {
   // A static import would load ssh2 at startup.
-  const { openPrivateKey, readPublicKey } = await import('../../core/ssh/privateKey.ts')
+  const { openPrivateKey, readPublicKey } = await import('#core/ssh/privateKey.ts')
   const path = expandPath(keyFile, homeDir)
   const blob = await openPrivateKey(path, passphrase ?? null, 0).then(
     (key) => key.getPublicSSH(),

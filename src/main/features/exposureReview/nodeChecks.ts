@@ -1,15 +1,11 @@
 // Reads each node's firewall rules, SSH configuration and Docker listeners, and caches the results.
-import { AppError } from '../../../shared/errors.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import {
-  parseRemoteAccess,
-  remoteAccessScript,
-  type RemoteAccess,
-} from '../../core/hosts/insecureAccessCheck.ts'
-import { ScriptLines } from '../../core/hosts/scriptOutputLines.ts'
-import { Semaphore } from '../../core/jobs/semaphore.ts'
+import { AppError } from '#shared/errors.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { parseRemoteAccess, remoteAccessScript, type RemoteAccess } from '#core/hosts/insecureAccessCheck.ts'
+import { ScriptLines } from '#core/hosts/scriptOutputLines.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
 import {
   findExposedSwarmPorts,
   type SwarmPortStatus,

@@ -1,12 +1,12 @@
 // Builds the security findings for running services. A finding about a published port includes an
 // action that unpublishes the port.
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { findServiceExposures, listExposedTargets } from '../../../shared/state/serviceExposure.ts'
-import { readPorts } from '../../../shared/services/serviceSettings.ts'
-import { getPath, recordOf } from '../../../shared/util/json.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { inspectServiceById } from '../../core/docker/api/services.ts'
-import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { findServiceExposures, listExposedTargets } from '#shared/state/serviceExposure.ts'
+import { readPorts } from '#shared/services/serviceSettings.ts'
+import { getPath, recordOf } from '#shared/util/json.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { inspectServiceById } from '#core/docker/api/services.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import type { DetectedExposure } from './clusterFindings.ts'
 
 const MAX_CONCURRENT_REQUESTS = 4

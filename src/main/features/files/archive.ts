@@ -1,12 +1,12 @@
 // Reads container files through Docker's archive API, which needs no shell and works on stopped containers.
 import type { IncomingMessage } from 'node:http'
 import { extract, type Header } from 'tar-stream'
-import { AppError } from '../../../shared/errors.ts'
-import { joinPath } from '../../../shared/model/containers/containerFile.ts'
-import { readContainerArchive } from '../../core/docker/api/containers.ts'
+import { AppError } from '#shared/errors.ts'
+import { joinPath } from '#shared/model/containers/containerFile.ts'
+import { readContainerArchive } from '#core/docker/api/containers.ts'
 import type { TaskContainer } from '../tasks/index.ts'
 import type { ListedFile, Listing } from './listFolder.ts'
-import { statPath } from '../../core/containers/statPath.ts'
+import { statPath } from '#core/containers/statPath.ts'
 
 export const readArchive = (
   { engine, id, name }: TaskContainer,

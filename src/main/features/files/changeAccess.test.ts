@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { AppError } from '../../../shared/errors.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { bodiesByPath, errorResponse, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { stub } from '../../../testing/stub.ts'
-import * as pathStats from '../../core/containers/statPath.ts'
-import * as hostPaths from '../../core/hosts/inspectHostPaths.ts'
+import type { AppError } from '#shared/errors.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { bodiesByPath, errorResponse, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { stub } from '#testing/stub.ts'
+import * as pathStats from '#core/containers/statPath.ts'
+import * as hostPaths from '#core/hosts/inspectHostPaths.ts'
 import { assertMayChange } from './changeAccess.ts'
 
 const labelsOf = (stack: string) => ({ 'com.docker.stack.namespace': stack })

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { bodiesByPath, errorResponse, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { rawService } from '../../../testing/engine/swarmObjects.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { bodiesByPath, errorResponse, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { rawService } from '#testing/engine/swarmObjects.ts'
 import { findDataSource } from './dataSource.ts'
 
 const FOLDER = '41ed 0:0 755'

@@ -1,12 +1,12 @@
 // Warns before a change to the files of a running database.
 import { posix } from 'node:path'
-import { isDatabase } from '../../../shared/databases/databasePorts.ts'
-import type { FileLocation } from '../../../shared/model/containers/containerFile.ts'
-import { localData, type Service } from '../../../shared/model/swarm/service.ts'
-import { cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { inspectService } from '../../core/state/read/services.ts'
+import { isDatabase } from '#shared/databases/databasePorts.ts'
+import type { FileLocation } from '#shared/model/containers/containerFile.ts'
+import { localData, type Service } from '#shared/model/swarm/service.ts'
+import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { inspectService } from '#core/state/read/services.ts'
 import { parseMounts } from '../storage/index.ts'
 
 const overlaps = (a: string, b: string): boolean => isWithin(a, b) || isWithin(b, a)

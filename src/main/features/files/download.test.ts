@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers'
 import { pack } from 'tar-stream'
 import { expect, test } from 'vitest'
 import { DockerApiError } from '../../../demo/dockerApiError.ts'
-import { FakeNode } from '../../../testing/backups/fakeNode.ts'
+import { FakeNode } from '#testing/backups/fakeNode.ts'
 import { download } from './download.ts'
 
 test.each([

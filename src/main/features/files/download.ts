@@ -1,15 +1,15 @@
 // Downloads a file or folder from a container. A folder is downloaded as a tar archive.
 import { extract } from 'tar-stream'
-import { AppError } from '../../../shared/errors.ts'
-import { MAX_TRANSFER_BYTES, baseNameOf } from '../../../shared/model/containers/containerFile.ts'
-import type { DownloadItem } from '../../../shared/model/containers/download.ts'
-import { isWithin } from '../../../shared/storage/hostPaths.ts'
-import { isNodeUnreachable } from '../../core/jobs/retryPolicy.ts'
-import { toPieces } from '../../core/downloads/toPieces.ts'
+import { AppError } from '#shared/errors.ts'
+import { MAX_TRANSFER_BYTES, baseNameOf } from '#shared/model/containers/containerFile.ts'
+import type { DownloadItem } from '#shared/model/containers/download.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isNodeUnreachable } from '#core/jobs/retryPolicy.ts'
+import { toPieces } from '#core/downloads/toPieces.ts'
 import { ROOT_USER } from '../storage/index.ts'
 import { readArchive } from './archive.ts'
 import { checkArchive } from './checkArchive.ts'
-import { statPath, type PathStat } from '../../core/containers/statPath.ts'
+import { statPath, type PathStat } from '#core/containers/statPath.ts'
 import { isNoShell, runFileScript, streamFileScript, type FileContainer } from './runFileScript.ts'
 
 /** Throws AppError `engine.notFound` if the path does not exist, and `input.invalid` if the download is too large. */

@@ -1,6 +1,6 @@
 // Shell scripts that read and change files in a container, with BusyBox or GNU tools. Each takes the root of the
 // location (empty for a task), a path below that root, and its own arguments.
-import { FILE_EXIT } from '../../../shared/model/containers/containerFile.ts'
+import { FILE_EXIT } from '#shared/model/containers/containerFile.ts'
 import { checkReadableScript } from '../storage/index.ts'
 
 export const MAX_LISTED_FILES = 200_000

@@ -1,12 +1,12 @@
 // Finds the parts of a location's mounts that are also used outside a token's stacks.
 import { posix } from 'node:path'
-import { isInStackScope, type TokenStackScope } from '../../../shared/access/stackScope.ts'
-import { isLogFolder, isSystemPath } from '../../../shared/storage/classifyMount.ts'
-import { boundFolderOf, isHostPath, isWithin } from '../../../shared/storage/hostPaths.ts'
-import { stackOf } from '../../core/docker/fieldSchemas.ts'
-import { readDockerRootDir } from '../../core/docker/readDockerRootDir.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
+import { isInStackScope, type TokenStackScope } from '#shared/access/stackScope.ts'
+import { isLogFolder, isSystemPath } from '#shared/storage/classifyMount.ts'
+import { boundFolderOf, isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { stackOf } from '#core/docker/fieldSchemas.ts'
+import { readDockerRootDir } from '#core/docker/readDockerRootDir.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
 import { getVolumeLocation, listNodeVolumes } from '../storage/index.ts'
 
 interface DataMount {

@@ -1,12 +1,12 @@
 // Runs against the demo engine.
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import type { HandlerContext } from '../../../shared/contract/index.ts'
-import { testApp, type TestApp } from '../../../testing/appFixture.ts'
-import { filesAt } from '../../../testing/storage/filesAt.ts'
-import { stub } from '../../../testing/stub.ts'
-import * as containers from '../../core/docker/api/containers.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
+import { testApp, type TestApp } from '#testing/appFixture.ts'
+import { filesAt } from '#testing/storage/filesAt.ts'
+import { stub } from '#testing/stub.ts'
+import * as containers from '#core/docker/api/containers.ts'
 import { listVolumeContainers } from '../storage/index.ts'
-import { scratchLabels } from '../../core/containers/scratchContainers.ts'
+import { scratchLabels } from '#core/containers/scratchContainers.ts'
 import * as dataSources from './dataSource.ts'
 import * as foreignData from './foreignData.ts'
 

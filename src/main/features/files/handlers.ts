@@ -1,10 +1,10 @@
 // Every change, and every read of a file's content, is recorded in the audit log.
-import type { HandlerContext, Handlers } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { firstSegmentOf } from '../../../shared/model/containers/containerFile.ts'
-import type { Core } from '../../core/core.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
-import { startTransfer, trackDownload, type TransferDeps } from '../../core/downloads/trackTransfer.ts'
+import type { HandlerContext, Handlers } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { firstSegmentOf } from '#shared/model/containers/containerFile.ts'
+import type { Core } from '#core/core.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import { startTransfer, trackDownload, type TransferDeps } from '#core/downloads/trackTransfer.ts'
 import type { FileChange } from './changeAccess.ts'
 import { findDatabaseWarning } from './databaseWarning.ts'
 import { download } from './download.ts'
@@ -14,7 +14,7 @@ import { listFolder } from './listFolder.ts'
 import { noShellError, runFileScript, type FileContainer } from './runFileScript.ts'
 import { readText, saveText } from './textFile.ts'
 import type { Uploads } from './uploads.ts'
-import { cleanPath } from '../../../shared/storage/hostPaths.ts'
+import { cleanPath } from '#shared/storage/hostPaths.ts'
 
 interface FilesDeps extends TransferDeps {
   readonly clusters: Core['clusters']

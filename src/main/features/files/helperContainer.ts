@@ -1,20 +1,20 @@
 // A temporary container that mounts a volume or host path. It exits unless Swarmdeck renews its lease, and Docker
 // then removes it.
-import { AppError } from '../../../shared/errors.ts'
-import { abortAfter, withTimeout } from '../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import { abortAfter, withTimeout } from '#shared/util/withTimeout.ts'
 import {
   FILE_HELPER_LABEL,
   removeFileHelper,
   removePassiveFileHelpers,
-} from '../../core/containers/fileHelpers.ts'
-import { controlContainer } from '../../core/docker/api/containers.ts'
-import { execInContainer } from '../../core/docker/containerExec.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { parseMountFailure, withoutMountPasswords } from '../../core/state/health/mountFailure.ts'
-import { createHelper } from '../../core/containers/startHelper.ts'
+} from '#core/containers/fileHelpers.ts'
+import { controlContainer } from '#core/docker/api/containers.ts'
+import { execInContainer } from '#core/docker/containerExec.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import type { Host } from '#core/hosts/host.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
+import { parseMountFailure, withoutMountPasswords } from '#core/state/health/mountFailure.ts'
+import { createHelper } from '#core/containers/startHelper.ts'
 import { assertNotCopying, assertNotRestoring, LOCK_SCRIPT } from '../storage/index.ts'
 import type { DataSource } from './dataSource.ts'
 import { notRespondingError } from './runFileScript.ts'

@@ -1,6 +1,6 @@
 // Reads and changes the files of tasks, volumes and host folders.
-import type { Core } from '../../core/core.ts'
-import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import type { Core } from '#core/core.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
 import { createFileLocations } from './fileLocations.ts'
 import { filesHandlers } from './handlers.ts'
 import { Uploads } from './uploads.ts'

@@ -1,6 +1,6 @@
 // Lists a container's folder by running `stat` in it, which is fast for any folder. If the container is stopped
 // or has no shell, falls back to Docker's archive API, which transfers the whole subtree.
-import type { ContainerFile } from '../../../shared/model/containers/containerFile.ts'
+import type { ContainerFile } from '#shared/model/containers/containerFile.ts'
 import { listArchive } from './archive.ts'
 import { MAX_LISTED_FILES } from './fileScripts.ts'
 import { isNoShell, runFileScript, type FileContainer } from './runFileScript.ts'

@@ -2,7 +2,7 @@
 // squashes root also needs one owner for all files.
 import { posix } from 'node:path'
 import { z } from 'zod'
-import { listContainerProcesses } from '../../core/docker/api/containers.ts'
+import { listContainerProcesses } from '#core/docker/api/containers.ts'
 import { isReservedName, listVolumeContainers } from '../storage/index.ts'
 import { listFolder, type ListedFile, type Listing } from './listFolder.ts'
 import { runFileScript, type FileContainer } from './runFileScript.ts'

@@ -1,10 +1,10 @@
 // Runs a file script in a container, and explains its failure.
-import { AppError } from '../../../shared/errors.ts'
-import { execStream, type ExecResult } from '../../core/docker/containerExec.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
+import { AppError } from '#shared/errors.ts'
+import { execStream, type ExecResult } from '#core/docker/containerExec.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
 import type { TaskContainer } from '../tasks/index.ts'
 import { toCommand, type ScriptName } from './fileScripts.ts'
-import { FILE_EXIT } from '../../../shared/model/containers/containerFile.ts'
+import { FILE_EXIT } from '#shared/model/containers/containerFile.ts'
 
 /** A task's container, or a helper container that mounts a volume or host path. */
 export interface FileContainer extends TaskContainer {

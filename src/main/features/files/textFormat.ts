@@ -1,6 +1,6 @@
 // Converts a file to the text that the editor shows, and back to the file's encoding and line endings.
 import { isUtf8 } from 'node:buffer'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 
 const LINE_ENDING = /\r\n?|\n/g
 const BOM = '\uFEFF'

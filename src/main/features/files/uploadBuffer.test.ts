@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { UploadBuffer } from './uploadBuffer.ts'
 
 const read = async (source: AsyncIterable<Uint8Array>): Promise<string> => {

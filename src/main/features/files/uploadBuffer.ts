@@ -1,5 +1,5 @@
 // Holds data that the client has sent and Docker has not consumed yet.
-import type { AppError } from '../../../shared/errors.ts'
+import type { AppError } from '#shared/errors.ts'
 
 /** If the buffer holds more than this, the client's writes wait until Docker has consumed some data. */
 const MAX_BUFFERED_BYTES = 2 * 2 ** 20

@@ -1,8 +1,8 @@
 // Tracks uploads in progress, which a client sends in chunks.
 import { randomBytes, randomUUID } from 'node:crypto'
-import { AppError } from '../../../shared/errors.ts'
-import { firstSegmentOf, MAX_TRANSFER_BYTES } from '../../../shared/model/containers/containerFile.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
+import { AppError } from '#shared/errors.ts'
+import { firstSegmentOf, MAX_TRANSFER_BYTES } from '#shared/model/containers/containerFile.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
 import { listFolder } from './listFolder.ts'
 import { chooseOwner } from './newOwner.ts'
 import type { FileContainer } from './runFileScript.ts'

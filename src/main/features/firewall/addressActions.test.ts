@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { startFirewallSwarm, taggedRule, userRule } from '../../../testing/nodes/fakeFirewallNode.ts'
-import { run, runSteps } from '../../../testing/nodes/nodeActionFixture.ts'
+import { startFirewallSwarm, taggedRule, userRule } from '#testing/nodes/fakeFirewallNode.ts'
+import { run, runSteps } from '#testing/nodes/nodeActionFixture.ts'
 import { UNSAVED_RULES_WARNING } from './saveRules.ts'
 
 async function change(

@@ -1,16 +1,16 @@
 // Actions that open and close the swarm ports to one server, for a join with the Docker CLI. They change both
 // the port restriction and the nodes' own firewalls.
 import { isIPv6, SocketAddress } from 'node:net'
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { isWithin } from '../../../shared/network/addresses.ts'
-import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
-import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
-import { consequence, pluralize } from '../../core/actions/previewText.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { readServerAddresses } from '../../core/hosts/serverAddresses.ts'
-import { readClusterInfo } from '../../core/state/read/clusterInfo.ts'
-import { listNodes } from '../../core/state/read/nodes.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { isWithin } from '#shared/network/addresses.ts'
+import { DEFAULT_DATA_PATH_PORT } from '#shared/model/swarm/swarm.ts'
+import { defineAction, type ActionContext } from '#core/actions/defineAction.ts'
+import { consequence, pluralize } from '#core/actions/previewText.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { readServerAddresses } from '#core/hosts/serverAddresses.ts'
+import { readClusterInfo } from '#core/state/read/clusterInfo.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
 import {
   describeFailures,
   findChangeableNodes,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { stub } from '../../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import { formatLine, getKnownAddresses } from './allowList.ts'
 
 it.each(['127.0.0.1', 'node1', '10.0.0.1 -j ACCEPT'])('ignores the node address %j', (address) => {

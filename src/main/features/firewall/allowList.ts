@@ -1,13 +1,13 @@
 // Reads and changes the list of addresses that may reach a node's swarm ports.
 import { z } from 'zod'
-import { allowedAddress } from '../../../shared/actions/firewall.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { getNodeAddress, type SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import { allowedAddress } from '#shared/actions/firewall.ts'
+import { AppError } from '#shared/errors.ts'
+import { getNodeAddress, type SwarmNode } from '#shared/model/swarm/node.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import { allowListPath, extraMarker, getShellLines, type ScriptCommand } from './portRestrictionScript.ts'
 
 export type GetNodeHost = (nodeId: string, signal: AbortSignal) => Promise<Host>

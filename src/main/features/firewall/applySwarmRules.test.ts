@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { createSandboxHost } from '../../../testing/docker/sandboxHost.ts'
-import { fakeFirewallNode } from '../../../testing/nodes/fakeFirewallNode.ts'
+import { createSandboxHost } from '#testing/docker/sandboxHost.ts'
+import { fakeFirewallNode } from '#testing/nodes/fakeFirewallNode.ts'
 import { applySwarmRules, deleteTaggedRules, planSwarmRules } from './applySwarmRules.ts'
 import { parseRules, readRules } from './readRules.ts'
 

@@ -1,7 +1,7 @@
 // Adds a node's missing swarm rules to its firewall, and deletes the rules for servers that left the swarm.
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Host } from '../../core/hosts/host.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Host } from '#core/hosts/host.ts'
 import { getKnownAddresses } from './allowList.ts'
 import { getDeleteSavedRulesCommand } from './bootFiles.ts'
 import { findBlockingLocations } from './findBlockingLocations.ts'

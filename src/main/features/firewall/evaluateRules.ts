@@ -1,7 +1,7 @@
 // Decides whether a firewall accepts a new connection. If a rule has a condition that
 // this module cannot evaluate, both outcomes are tried: the rule matches, and it does not match. A port
 // counts as closed only if the packet is dropped in every case.
-import { isWithin } from '../../../shared/network/addresses.ts'
+import { isWithin } from '#shared/network/addresses.ts'
 import type { Traffic } from './swarmRules.ts'
 
 export interface Packet extends Traffic {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { fakeFirewallNode, taggedRule } from '../../../testing/nodes/fakeFirewallNode.ts'
-import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
+import { fakeFirewallNode, taggedRule } from '#testing/nodes/fakeFirewallNode.ts'
+import { nodeOf } from '#testing/services/swarmFixtures.ts'
 import { listExtraAddresses, readAllowedPeers } from './extraAddresses.ts'
 
 it('lists the allowed addresses that belong to no node', async () => {

@@ -1,8 +1,8 @@
 // Finds the addresses that Swarmdeck's firewall rules allow although they do not belong to a node, such as the
 // address of a server that never joined.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { readServerAddresses } from '../../core/hosts/serverAddresses.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { readServerAddresses } from '#core/hosts/serverAddresses.ts'
 import { getKnownAddresses, isExtraLine, parseLine, readAllowList } from './allowList.ts'
 import { readRules } from './readRules.ts'
 import { listTaggedRules } from './taggedRules.ts'

@@ -1,7 +1,7 @@
 // Finds the swarm ports that a server's firewall leaves open to every address. A cloud provider's firewall
 // cannot be detected from the server.
-import { isNonPublicAddress } from '../../../shared/network/addresses.ts'
-import type { Host } from '../../core/hosts/host.ts'
+import { isNonPublicAddress } from '#shared/network/addresses.ts'
+import type { Host } from '#core/hosts/host.ts'
 import { parseAllowList, parseLine, readAllowList } from './allowList.ts'
 import { listBlockingIptablesChains, listBlockingNftChains, type Packet } from './evaluateRules.ts'
 import { buildRulesScript, splitSections } from './readRules.ts'

@@ -1,6 +1,6 @@
 // Builds firewall fixes for blocked routes.
-import type { Remedy } from '../../../shared/model/setup/machineCheck.ts'
-import { joinNames } from '../../../shared/text/strings.ts'
+import type { Remedy } from '#shared/model/setup/machineCheck.ts'
+import { joinNames } from '#shared/text/strings.ts'
 import { getPersistCommands } from './persistRules.ts'
 import { getOpenPortCommands, type PortOpening } from './openPort.ts'
 import type { FirewallRules } from './readRules.ts'

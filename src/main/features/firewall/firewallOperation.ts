@@ -1,9 +1,9 @@
 // Helpers for the actions that change the firewalls of several nodes.
-import { AppError } from '../../../shared/errors.ts'
-import type { FollowPlan } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { runSteps, type Outcome, type Step } from '../../core/actions/steps.ts'
-import { withProgress, type ReportProgress } from '../../core/actions/withProgress.ts'
+import { AppError } from '#shared/errors.ts'
+import type { FollowPlan } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { runSteps, type Outcome, type Step } from '#core/actions/steps.ts'
+import { withProgress, type ReportProgress } from '#core/actions/withProgress.ts'
 import { describeFailures, type GetNodeHost, type NodeFailure } from './allowList.ts'
 
 /**

@@ -1,5 +1,5 @@
 // Builds the commands that open a port to a peer, for each supported firewall tool.
-import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
 import type { RuleLocation } from './readRules.ts'
 import { formatExtraLine } from './allowList.ts'
 import { formatScriptCommand, restrictionChain } from './portRestrictionScript.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { createSandboxHost } from '../../../testing/docker/sandboxHost.ts'
+import { createSandboxHost } from '#testing/docker/sandboxHost.ts'
 import { getPersistCommands } from './persistRules.ts'
 import type { RuleLocation } from './readRules.ts'
 

@@ -1,6 +1,6 @@
 // Builds the commands that keep a port open across reboots. If no service loads the firewall at boot yet, the
 // commands enable one, which depends on the Linux distribution.
-import { getOsFamily, type OsFamily } from '../../core/hosts/osFamily.ts'
+import { getOsFamily, type OsFamily } from '#core/hosts/osFamily.ts'
 import type { ChainLocation, FirewallRules, RuleLocation } from './readRules.ts'
 import { buildSaveCommand, getSaveCommand, listVolatileLocations } from './saveRules.ts'
 

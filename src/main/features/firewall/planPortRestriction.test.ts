@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { startFirewallSwarm } from '../../../testing/nodes/fakeFirewallNode.ts'
+import { startFirewallSwarm } from '#testing/nodes/fakeFirewallNode.ts'
 import { planPortRestriction } from './planPortRestriction.ts'
 
 async function plan(nodes: Parameters<typeof startFirewallSwarm>[0], options = {}) {

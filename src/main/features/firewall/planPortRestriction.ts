@@ -1,11 +1,11 @@
 // Collects the addresses that must reach the swarm ports, and the nodes whose firewall Swarmdeck can change.
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { readServerAddresses } from '../../core/hosts/serverAddresses.ts'
-import { readClusterInfo } from '../../core/state/read/clusterInfo.ts'
-import { listNodes } from '../../core/state/read/nodes.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { DEFAULT_DATA_PATH_PORT } from '#shared/model/swarm/swarm.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readServerAddresses } from '#core/hosts/serverAddresses.ts'
+import { readClusterInfo } from '#core/state/read/clusterInfo.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
 import {
   describeFailures,
   findChangeableNodes,

@@ -1,6 +1,6 @@
 // @module-tag linux
 import { expect, it } from 'vitest'
-import { createSandboxHost } from '../../../testing/docker/sandboxHost.ts'
+import { createSandboxHost } from '#testing/docker/sandboxHost.ts'
 import { readAllowList, runFirewallScript } from './allowList.ts'
 import { listBlockingIptablesChains, listBlockingNftChains, type Packet } from './evaluateRules.ts'
 import { allowListPath, type ScriptCommand } from './portRestrictionScript.ts'

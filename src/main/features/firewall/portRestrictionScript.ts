@@ -1,7 +1,7 @@
 // Defines the shell script that restricts the swarm ports on a node. The script is installed on the node, so
 // that it works without Swarmdeck. It loads the rules at boot, and it reverts new rules that Swarmdeck does
 // not confirm in time, for example because Swarmdeck crashed.
-import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
 import { getDeleteSavedRulesCommand } from './bootFiles.ts'
 
 const folder = '/etc/swarmdeck-firewall'

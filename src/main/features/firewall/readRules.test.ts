@@ -1,6 +1,6 @@
 // @module-tag linux
 import { expect, it } from 'vitest'
-import { createSandboxHost } from '../../../testing/docker/sandboxHost.ts'
+import { createSandboxHost } from '#testing/docker/sandboxHost.ts'
 import { readRules } from './readRules.ts'
 
 const ip = `[ "$*" = '-o addr show to 10.0.0.1' ] || refuse; echo '3: eth1    inet 10.0.0.1/24 scope global eth1'`

@@ -1,9 +1,9 @@
 // Reads a node's drop rules with their packet counters. Comparing the counters before and after a network
 // test shows which rule dropped the test packets. Swarmdeck therefore does not have to simulate the
 // firewall's logic.
-import type { MachineFacts } from '../../../shared/model/setup/machineCheck.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
-import type { Host } from '../../core/hosts/host.ts'
+import type { MachineFacts } from '#shared/model/setup/machineCheck.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import type { Host } from '#core/hosts/host.ts'
 import { bootFilesScript, parseBootFiles, type BootFile } from './bootFiles.ts'
 
 /** The tool that manages a rule, and the chain or zone that contains it. */

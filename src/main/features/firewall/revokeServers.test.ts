@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { fakeFirewallNode, taggedRule, userRule } from '../../../testing/nodes/fakeFirewallNode.ts'
-import { startFakeSwarm } from '../../../testing/nodes/nodeActionFixture.ts'
+import { fakeFirewallNode, taggedRule, userRule } from '#testing/nodes/fakeFirewallNode.ts'
+import { startFakeSwarm } from '#testing/nodes/nodeActionFixture.ts'
 import { removeRulesAfterLeave, revokeServers } from './revokeServers.ts'
 
 const [GONE, OTHER] = ['10.0.0.1', '10.0.0.11']

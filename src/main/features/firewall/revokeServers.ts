@@ -1,8 +1,8 @@
 // Removes the access of servers that left the swarm, from both the port restriction and the nodes' firewalls.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { readMembership } from '../../core/docker/membership/swarmMembership.ts'
-import type { Host } from '../../core/hosts/host.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import type { Host } from '#core/hosts/host.ts'
 import {
   containsAnyAddress,
   getKnownAddresses,

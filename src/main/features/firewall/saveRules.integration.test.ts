@@ -1,6 +1,6 @@
 // @module-tag linux
 import { expect, it } from 'vitest'
-import { createSandboxHost } from '../../../testing/docker/sandboxHost.ts'
+import { createSandboxHost } from '#testing/docker/sandboxHost.ts'
 import { applySwarmRules, deleteTaggedRules } from './applySwarmRules.ts'
 import { buildServerFix } from './firewallFixes.ts'
 import { readRules } from './readRules.ts'

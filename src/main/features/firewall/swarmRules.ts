@@ -1,6 +1,6 @@
 // Derives the traffic that each node's firewall must accept from the swarm's members.
 import { isIP } from 'node:net'
-import type { ReachPort } from '../../../shared/model/setup/machineCheck.ts'
+import type { ReachPort } from '#shared/model/setup/machineCheck.ts'
 
 export interface Traffic {
   readonly proto: 'tcp' | 'udp' | 'esp'

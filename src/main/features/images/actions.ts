@@ -1,4 +1,4 @@
-import { defineAction } from '../../core/actions/defineAction.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
 import { buildImage } from './buildImage.ts'
 import { buildPreview } from './buildPreview.ts'
 import { freeDiskSpace, previewFreeSpace } from './freeDiskSpace.ts'

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { createProjectFolder } from '../../../testing/stacks/projectFolder.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
 import { contextFromFolder } from './buildContext.ts'
 
 test('a context can have 50,000 files, in any number of folders', { timeout: 300_000 }, async () => {

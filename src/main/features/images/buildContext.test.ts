@@ -6,8 +6,8 @@ import { extract } from 'tar-stream'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { applyIgnoreFile, contextFromFiles, contextFromFolder, withFile } from './buildContext.ts'
 import { ExpiringStore } from './expiringStore.ts'
-import { readDockerignore } from '../../core/compose/dockerignore.ts'
-import { createFileEntry, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
+import { readDockerignore } from '#core/compose/dockerignore.ts'
+import { createFileEntry, createTarStream, type TarEntry } from '#core/docker/tar.ts'
 
 const folders: string[] = []
 const folder = (): string => {

@@ -1,5 +1,5 @@
 // Reads a build context and stores it until a build action uses it.
-import { expandPath } from '../../core/platform/paths.ts'
+import { expandPath } from '#core/platform/paths.ts'
 import {
   contextFromFiles,
   contextFromFolder,
@@ -8,11 +8,11 @@ import {
   type BuildContext,
 } from './buildContext.ts'
 import type { ExpiringStore } from './expiringStore.ts'
-import type { Handlers } from '../../../shared/contract/index.ts'
-import type { BuildOrigin } from '../../../shared/contract/builds.ts'
-import { assertNever } from '../../../shared/errors.ts'
-import { withClone } from '../../core/git/cloneRepository.ts'
-import type { GitDeps } from '../../core/git/runGit.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import type { BuildOrigin } from '#shared/contract/builds.ts'
+import { assertNever } from '#shared/errors.ts'
+import { withClone } from '#core/git/cloneRepository.ts'
+import type { GitDeps } from '#core/git/runGit.ts'
 
 export interface BuildHandlerDeps {
   readonly contexts: ExpiringStore<BuildContext>

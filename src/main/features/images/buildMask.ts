@@ -1,6 +1,6 @@
 // Hides secrets in a build's output. BuildKit expands arguments in step names, and a step can print anything.
 import { stripVTControlCharacters } from 'node:util'
-import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
 
 export interface BuildValues {
   readonly args: Readonly<Record<string, string>>

@@ -4,7 +4,7 @@
 // - Field 3, output: 1 = digest, 4 = text
 // - Field 4, warnings: 3 = text
 import { StringDecoder } from 'node:string_decoder'
-import { createLineSplitter } from '../../core/actions/streamOutput.ts'
+import { createLineSplitter } from '#core/actions/streamOutput.ts'
 import { bytesOf, decodeFields, textOf } from './session/protobufFields.ts'
 
 interface Step {

@@ -2,12 +2,12 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { inspect } from 'node:util'
 import { afterEach, describe, expect, it } from 'vitest'
 import { contextFromFiles } from './buildContext.ts'
-import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
-import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
+import { fakeEngine, type FakeEngine, type FakeResponse } from '#testing/engine/fakeEngine.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
 import { buildImage } from './buildImage.ts'
 import { runBuild, pushImage } from './buildStream.ts'
 import { findBaseImages } from './dockerfile.ts'
-import { createLineSplitter, streamOutput } from '../../core/actions/streamOutput.ts'
+import { createLineSplitter, streamOutput } from '#core/actions/streamOutput.ts'
 
 let fake: FakeEngine | null = null
 afterEach(async () => {

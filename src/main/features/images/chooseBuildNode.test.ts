@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import type { NodeMetrics } from '../../../shared/model/metrics.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { GIB } from '../../../shared/util/unitSizes.ts'
-import { manager, nodeOf } from '../../../testing/services/swarmFixtures.ts'
+import type { NodeMetrics } from '#shared/model/metrics.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { GIB } from '#shared/util/unitSizes.ts'
+import { manager, nodeOf } from '#testing/services/swarmFixtures.ts'
 import { chooseBuildNode, type BuilderCriteria } from './chooseBuildNode.ts'
 
 const nodes = [

@@ -1,8 +1,8 @@
-import { AppError } from '../../../shared/errors.ts'
-import { optionFix } from '../../../shared/fix.ts'
-import type { NodeMetrics } from '../../../shared/model/metrics.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { GIB } from '../../../shared/util/unitSizes.ts'
+import { AppError } from '#shared/errors.ts'
+import { optionFix } from '#shared/fix.ts'
+import type { NodeMetrics } from '#shared/model/metrics.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { GIB } from '#shared/util/unitSizes.ts'
 
 export interface BuilderCriteria {
   /** The ID or hostname of the build node that the user chose. If empty, Swarmdeck chooses a node. */

@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { expect, it } from 'vitest'
-import { createProjectFolder } from '../../../testing/stacks/projectFolder.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
 import { contextFromFolder } from './buildContext.ts'
 import { readChecked } from './contextChecksums.ts'
 

@@ -1,7 +1,7 @@
 // Remembers a checksum of each file in a build context, so that a build gets the same content that its plan has read.
 import { crc32 } from 'node:zlib'
-import { AppError } from '../../../shared/errors.ts'
-import type { TarEntry } from '../../core/docker/tar.ts'
+import { AppError } from '#shared/errors.ts'
+import type { TarEntry } from '#core/docker/tar.ts'
 
 /** Keyed by an entry's `content`, because copies of the entry share that object. */
 const checksums = new WeakMap<object, number>()

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { defaultStage, findBuildArgs, findStages } from '../../../shared/apps/parseDockerfile.ts'
+import { defaultStage, findBuildArgs, findStages } from '#shared/apps/parseDockerfile.ts'
 import { findBaseImages } from './dockerfile.ts'
 
 test('a here-document adds no stage, image or argument', () => {

@@ -1,7 +1,7 @@
 // Finds a build's Dockerfile and the images it depends on.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { readContextFile, type BuildContext } from './buildContext.ts'
-import { toInstructionLines } from '../../../shared/apps/parseDockerfile.ts'
+import { toInstructionLines } from '#shared/apps/parseDockerfile.ts'
 
 /** Throws AppError `input.invalid` if the file is not in the context. */
 export async function readDockerfile(context: BuildContext, path: string): Promise<string> {

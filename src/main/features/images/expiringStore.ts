@@ -1,6 +1,6 @@
 // An in-memory store for large values, such as build contexts. Entries expire after an hour.
 import { randomUUID } from 'node:crypto'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 
 const TTL_MS = 60 * 60_000
 const MAX_ENTRIES = 20

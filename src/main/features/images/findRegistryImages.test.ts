@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { errorResponse, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { errorResponse, fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { findRegistryImages } from './findRegistryImages.ts'
 
 const digest = `sha256:${'a'.repeat(64)}`

@@ -1,11 +1,11 @@
 // Separates the images that came from a registry from the images that exist only on the nodes.
-import type { Engine } from '../../core/docker/engine.ts'
-import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { isInContainerdStore, listRepoDigests, type ImageIdentity } from '../../core/images/repoDigests.ts'
-import { resolveImage } from '../../core/images/resolveImage.ts'
-import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import { isLocalImage } from '../../../shared/apps/localImages.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
+import { isInContainerdStore, listRepoDigests, type ImageIdentity } from '#core/images/repoDigests.ts'
+import { resolveImage } from '#core/images/resolveImage.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import { isLocalImage } from '#shared/apps/localImages.ts'
 
 const CONCURRENCY = 4
 const LOOKUP_TIMEOUT_MS = 10_000

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { sampleTask } from '../../../testing/shared/samples.ts'
+import { sampleTask } from '#testing/shared/samples.ts'
 import type { EngineContainer } from '../storage/volumes/nodeVolumes.ts'
 import { groupImages, type ImageUsageContext } from './groupImages.ts'
 import type { EngineImage, NodeContents } from './nodeDiskUsage.ts'

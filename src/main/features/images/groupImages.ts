@@ -1,13 +1,13 @@
 // Merges the images of all nodes into one list, with the services and containers that use each image.
-import type { Image, NodeImageUse, NodeImage, NodeSpace } from '../../../shared/model/containers/image.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { hasEnded } from '../../core/state/taskPhase.ts'
+import type { Image, NodeImageUse, NodeImage, NodeSpace } from '#shared/model/containers/image.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { hasEnded } from '#core/state/taskPhase.ts'
 import { hasTag, ImageIndex } from './imageIndex.ts'
-import { toFamiliarImage } from '../../core/docker/imageReference.ts'
-import type { ImageUse } from '../../core/store/imageUsageStore.ts'
+import { toFamiliarImage } from '#core/docker/imageReference.ts'
+import type { ImageUse } from '#core/store/imageUsageStore.ts'
 import type { EngineContainer } from '../storage/index.ts'
 import type { EngineImage, NodeContents } from './nodeDiskUsage.ts'
-import type { KeptImage } from '../../core/actions/actionTools.ts'
+import type { KeptImage } from '#core/actions/actionTools.ts'
 
 /** The images of a service's current spec and of its rollback spec. */
 export interface ServiceVersions {

@@ -1,11 +1,11 @@
 // Handlers that list the images on nodes and check registries for newer versions.
 import { demoRegistry } from '../../../demo/registryTags.ts'
-import type { Handlers } from '../../../shared/contract/index.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import { findNewerTags, type NewerTagDeps } from './newerTags.ts'
 import { readImages } from './readImages.ts'
-import type { Clusters } from '../../core/state/clusters.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { Clusters } from '#core/state/clusters.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 
 interface ImageHandlerDeps {
   readonly clusters: Clusters

@@ -4,9 +4,9 @@ import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, expect, it } from 'vitest'
 import { buildHealthCheck, buildStartupCheck, getHealthTiming } from './healthCheck.ts'
-import { parseListeners } from '../../core/hosts/containerListeners.ts'
-import { createProjectFolder } from '../../../testing/stacks/projectFolder.ts'
-import { needs } from '../../../testing/platform/needs.ts'
+import { parseListeners } from '#core/hosts/containerListeners.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
+import { needs } from '#testing/platform/needs.ts'
 
 const servers: Server[] = []
 afterEach(() => {

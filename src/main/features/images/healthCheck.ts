@@ -1,7 +1,7 @@
 // Generates health checks, so that Docker knows when a new task is ready. Most images do not define one. Slim
 // images have no HTTP client, so the default check uses a shell to look for the app's port in /proc/net/tcp.
-import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { SECOND_NS } from '../../../shared/util/unitSizes.ts'
+import { ignoresStartInterval, type SwarmNode } from '#shared/model/swarm/node.ts'
+import { SECOND_NS } from '#shared/util/unitSizes.ts'
 
 /** A health check in the format of the Docker Engine API. Durations are in nanoseconds. */
 export interface HealthCheck {

@@ -1,13 +1,13 @@
 // Detects which kinds of health check an image supports.
 import { z } from 'zod'
-import { parseBuiltImage } from '../../../shared/apps/localImages.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { inspectImage } from '../../core/docker/api/images.ts'
-import { list, numberOrZero } from '../../core/docker/fieldSchemas.ts'
-import { orNull } from '../../core/docker/notFound.ts'
-import { statPath } from '../../core/containers/statPath.ts'
-import { startHelper } from '../../core/containers/startHelper.ts'
-import { cleanUpScratch } from '../../core/containers/scratchContainers.ts'
+import { parseBuiltImage } from '#shared/apps/localImages.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { inspectImage } from '#core/docker/api/images.ts'
+import { list, numberOrZero } from '#core/docker/fieldSchemas.ts'
+import { orNull } from '#core/docker/notFound.ts'
+import { statPath } from '#core/containers/statPath.ts'
+import { startHelper } from '#core/containers/startHelper.ts'
+import { cleanUpScratch } from '#core/containers/scratchContainers.ts'
 
 export interface ImageCapabilities {
   readonly hasShell: boolean

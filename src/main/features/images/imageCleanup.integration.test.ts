@@ -1,8 +1,8 @@
 // Tests image cleanup through the whole app against the demo swarm.
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { ImageInventory } from '../../../shared/model/containers/image.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
+import type { ImageInventory } from '#shared/model/containers/image.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
 
 let demo: LabApp
 beforeAll(async () => {

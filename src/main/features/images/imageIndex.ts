@@ -1,6 +1,6 @@
 // An index that matches image references (IDs, tags and digests) to the images on a node.
-import { parseImage } from '../../core/docker/imageReference.ts'
-import type { ImageIdentity } from '../../core/images/repoDigests.ts'
+import { parseImage } from '#core/docker/imageReference.ts'
+import type { ImageIdentity } from '#core/images/repoDigests.ts'
 
 /** False for `NAME@DIGEST`, which the containerd store lists among an image's tags. */
 export const hasTag = (reference: string): boolean => parseImage(reference).tag !== null

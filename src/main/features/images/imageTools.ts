@@ -1,4 +1,4 @@
-import type { ActionTools } from '../../core/actions/actionTools.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import type { BuildContext } from './buildContext.ts'
 
 export interface ImageTools extends ActionTools {

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type { NewerTag } from '../../../shared/model/containers/image.ts'
-import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
-import { findUpgradeTags, findNewestTagWithin } from '../../core/images/newestVersion.ts'
+import { AppError } from '#shared/errors.ts'
+import type { NewerTag } from '#shared/model/containers/image.ts'
+import type { RegistryAuthConfig } from '#core/images/credentials.ts'
+import { findUpgradeTags, findNewestTagWithin } from '#core/images/newestVersion.ts'
 import { findNewerTags, type NewerTagStore } from './newerTags.ts'
 import { createRegistryReader, type RegistryReader } from './registryReader.ts'
 

@@ -1,33 +1,25 @@
 // Reads a node's disk usage: images, stopped containers, build cache, local networks and volumes.
 import { z } from 'zod'
-import { folderCopyLabel } from '../../../shared/compose/folderVolumes.ts'
-import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
-import type { NodeSpace } from '../../../shared/model/containers/image.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { runWithTimeout } from '../../../shared/util/withTimeout.ts'
-import { separateBuildCache } from '../../core/docker/buildCache.ts'
-import { readDiskUsage, type DockerDiskUsage } from '../../core/docker/diskUsage.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { Semaphore } from '../../core/jobs/semaphore.ts'
-import {
-  labelMap,
-  flag,
-  list,
-  parseRecord,
-  text,
-  time,
-  numberOrZero,
-} from '../../core/docker/fieldSchemas.ts'
-import { listRawNetworks } from '../../core/docker/api/networks.ts'
-import { listTasks } from '../../core/docker/api/services.ts'
-import { listVolumes } from '../../core/docker/api/volumes.ts'
-import { listImages } from '../../core/docker/api/images.ts'
-import { inspectContainer } from '../../core/docker/api/containers.ts'
-import { isNotFound } from '../../core/docker/notFound.ts'
-import { normalizeTask, type TaskNames } from '../../core/state/records/taskRecord.ts'
+import { folderCopyLabel } from '#shared/compose/folderVolumes.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import type { NodeSpace } from '#shared/model/containers/image.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { runWithTimeout } from '#shared/util/withTimeout.ts'
+import { separateBuildCache } from '#core/docker/buildCache.ts'
+import { readDiskUsage, type DockerDiskUsage } from '#core/docker/diskUsage.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
+import { labelMap, flag, list, parseRecord, text, time, numberOrZero } from '#core/docker/fieldSchemas.ts'
+import { listRawNetworks } from '#core/docker/api/networks.ts'
+import { listTasks } from '#core/docker/api/services.ts'
+import { listVolumes } from '#core/docker/api/volumes.ts'
+import { listImages } from '#core/docker/api/images.ts'
+import { inspectContainer } from '#core/docker/api/containers.ts'
+import { isNotFound } from '#core/docker/notFound.ts'
+import { normalizeTask, type TaskNames } from '#core/state/records/taskRecord.ts'
 import { listNodeContainers, type EngineContainer } from '../storage/index.ts'
-import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import type { ImageIdentity } from '../../core/images/repoDigests.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
+import type { ImageIdentity } from '#core/images/repoDigests.ts'
 import { findRegistryImages } from './findRegistryImages.ts'
 
 export interface EngineImage extends ImageIdentity {

@@ -1,27 +1,22 @@
 // Removes unused Docker objects from nodes. Each node's objects are listed again just before the removal.
 // They are removed one by one, because `docker system prune` could delete an image that a service needs.
-import { AppError, assertNever } from '../../../shared/errors.ts'
-import {
-  defaultPruneOptions,
-  planNodes,
-  type SpaceItem,
-  type SpacePlan,
-} from '../../../shared/storage/prunePlan.ts'
-import type { ImageInventory } from '../../../shared/model/containers/image.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import type { FollowPlan } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { pluralize, formatList } from '../../core/actions/previewText.ts'
-import { withErrorPrefix, runBatch } from '../../core/actions/runBatch.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { removeNetwork } from '../../core/docker/api/networks.ts'
-import { removeImage, pruneBuildCache } from '../../core/docker/api/images.ts'
-import { deleteContainer } from '../../core/docker/api/containers.ts'
-import { orNull } from '../../core/docker/notFound.ts'
+import { AppError, assertNever } from '#shared/errors.ts'
+import { defaultPruneOptions, planNodes, type SpaceItem, type SpacePlan } from '#shared/storage/prunePlan.ts'
+import type { ImageInventory } from '#shared/model/containers/image.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import type { FollowPlan } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { pluralize, formatList } from '#core/actions/previewText.ts'
+import { withErrorPrefix, runBatch } from '#core/actions/runBatch.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { removeNetwork } from '#core/docker/api/networks.ts'
+import { removeImage, pruneBuildCache } from '#core/docker/api/images.ts'
+import { deleteContainer } from '#core/docker/api/containers.ts'
+import { orNull } from '#core/docker/notFound.ts'
 import { removeVolume } from '../storage/index.ts'
 import { readImages, type ReadImagesDeps } from './readImages.ts'
-import { parseBuiltImage } from '../../../shared/apps/localImages.ts'
+import { parseBuiltImage } from '#shared/apps/localImages.ts'
 import { removeImageLabels } from './distribution/pruneLocalImages.ts'
 
 export type CleanupDeps = ReadImagesDeps & { readonly tools: ActionTools }

@@ -1,14 +1,14 @@
 // Pulls an image on nodes in advance, so that tasks can start immediately.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { consequence, pluralize } from '../../core/actions/previewText.ts'
-import type { PreviewBody } from '../../core/actions/defineAction.ts'
-import { withErrorPrefix, runBatch } from '../../core/actions/runBatch.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { consequence, pluralize } from '#core/actions/previewText.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
+import { withErrorPrefix, runBatch } from '#core/actions/runBatch.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { resolveNodes } from '../storage/index.ts'
-import { parseImage } from '../../core/docker/imageReference.ts'
-import { pullImage } from '../../core/images/pullImage.ts'
+import { parseImage } from '#core/docker/imageReference.ts'
+import { pullImage } from '#core/images/pullImage.ts'
 
 type PullAction = ActionOf<'image.pull'>
 

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest'
-import { sampleInfo, sampleService, sampleState } from '../../../testing/state/samples.ts'
+import { sampleInfo, sampleService, sampleState } from '#testing/state/samples.ts'
 import { recordImageUsage } from './recordImageUsage.ts'
 
 it('records the images of running services even if their tasks were not loaded', () => {

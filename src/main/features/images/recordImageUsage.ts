@@ -1,9 +1,9 @@
 // Periodically records which images are in use, because Swarm does not track when an image was last used.
-import type { Log } from '../../core/deps.ts'
-import type { Clusters } from '../../core/state/clusters.ts'
-import { hasEnded } from '../../core/state/taskPhase.ts'
-import { latestUses, type ImageUses } from '../../core/store/imageUsageStore.ts'
-import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
+import type { Log } from '#core/deps.ts'
+import type { Clusters } from '#core/state/clusters.ts'
+import { hasEnded } from '#core/state/taskPhase.ts'
+import { latestUses, type ImageUses } from '#core/store/imageUsageStore.ts'
+import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
 
 const INTERVAL_MS = 10 * 60_000
 

@@ -1,11 +1,11 @@
 // Reads tags and digests directly from a registry's HTTP API. The Engine API cannot list tags, and its manifest
 // requests count against Docker Hub's pull rate limit.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { optionFix } from '../../../shared/fix.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { isLoopbackHost } from '../../../shared/util/loopback.ts'
-import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
+import { AppError } from '#shared/errors.ts'
+import { optionFix } from '#shared/fix.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { isLoopbackHost } from '#shared/util/loopback.ts'
+import type { RegistryAuthConfig } from '#core/images/credentials.ts'
 
 export interface Repository {
   /** For example, `docker.io` or `registry.example.com:5000`. */

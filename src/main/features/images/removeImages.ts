@@ -1,17 +1,12 @@
 // Removes the selected images from every node that does not need them.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import {
-  planNodes,
-  spaceCommands,
-  defaultPruneOptions,
-  type SpacePlan,
-} from '../../../shared/storage/prunePlan.ts'
-import type { Image, ImageInventory } from '../../../shared/model/containers/image.ts'
-import type { Consequence } from '../../../shared/state/operation.ts'
-import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
-import type { PreviewBody } from '../../core/actions/defineAction.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { planNodes, spaceCommands, defaultPruneOptions, type SpacePlan } from '#shared/storage/prunePlan.ts'
+import type { Image, ImageInventory } from '#shared/model/containers/image.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import { pruneNodes, readAllImages, type CleanupDeps } from './pruneNodes.ts'
 
 type RemoveImagesAction = ActionOf<'image.remove'>

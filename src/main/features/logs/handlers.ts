@@ -1,10 +1,10 @@
 // A reconnect replaces the Docker client while a log stream is still open. The handlers therefore pass a
 // function that returns the current client, instead of the client itself.
-import type { Handlers } from '../../../shared/contract/index.ts'
-import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
-import { readLogs } from '../../core/logs/readLogs.ts'
-import { searchHistory } from '../../core/logs/searchHistory.ts'
-import type { ClusterReader } from '../../core/state/clusterReader.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import type { NodeConnections } from '#core/nodeConnections/nodeConnections.ts'
+import { readLogs } from '#core/logs/readLogs.ts'
+import { searchHistory } from '#core/logs/searchHistory.ts'
+import type { ClusterReader } from '#core/state/clusterReader.ts'
 
 export function logsHandlers(
   clusters: ClusterReader,

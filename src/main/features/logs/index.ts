@@ -1,5 +1,5 @@
 // Log streaming and search.
-import type { Core } from '../../core/core.ts'
+import type { Core } from '#core/core.ts'
 import { logsHandlers } from './handlers.ts'
 
 export function createLogsFeature({ clusters, nodeConnections }: Core) {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
 import { buildMarkers } from './chartMarkers.ts'
 
 const time = (minute: number, second = 0): string =>

@@ -1,9 +1,9 @@
 // Chart markers for changes to a node, service or stack. Swarmdeck's changes come from the audit log, and
 // external changes from the activity history.
-import type { AuditEntry } from '../../../shared/model/audit.ts'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
-import { withoutDigest } from '../../../shared/text/strings.ts'
+import type { AuditEntry } from '#shared/model/audit.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import type { MetricsHistory, MetricsSubject } from '#shared/model/metrics.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
 
 type Marker = MetricsHistory['marks'][number]
 type Entry = Pick<AuditEntry, 'at' | 'what' | 'target' | 'text' | 'outcome'>

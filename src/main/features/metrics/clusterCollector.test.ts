@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { sampleNode, sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
+import { AppError } from '#shared/errors.ts'
+import { sampleNode, sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
 import { ClusterCollector, type MetricsSnapshot } from './clusterCollector.ts'
 import type { HostCounters, Reading } from './counters.ts'
 import type { Reader } from './nodeMetricsReader.ts'

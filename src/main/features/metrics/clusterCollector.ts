@@ -1,17 +1,17 @@
 // Polls all nodes of a cluster for metrics in parallel, while a client is watching or history is being recorded.
-import type { ClusterMetrics, TaskMetrics, TaskScope } from '../../../shared/model/metrics.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { watchChanges } from '../../core/jobs/watchChanges.ts'
-import { Semaphore } from '../../core/jobs/semaphore.ts'
-import { WakeableTimer } from '../../core/jobs/wakeableTimer.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { ClusterMetrics, TaskMetrics, TaskScope } from '#shared/model/metrics.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { watchChanges } from '#core/jobs/watchChanges.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
+import { WakeableTimer } from '#core/jobs/wakeableTimer.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { computeNodeMetrics } from './nodeMetrics.ts'
 import { NodeCollector } from './nodeCollector.ts'
 import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
 import { NodeTaskMetrics } from './taskMetrics.ts'
 import { listWrittenFolders } from './writtenFolders.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
+import { pause } from '#shared/util/pause.ts'
+import { memoize } from '#shared/util/memoize.ts'
 
 /** Task metrics are computed lazily. */
 export interface MetricsSnapshot extends Omit<ClusterMetrics, 'tasks'> {

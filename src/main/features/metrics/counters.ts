@@ -1,6 +1,6 @@
 // Raw counters and gauges from a node's kernel or from Docker. Metrics are computed from two readings.
-import type { AppError } from '../../../shared/errors.ts'
-import type { NodeMetrics } from '../../../shared/model/metrics.ts'
+import type { AppError } from '#shared/errors.ts'
+import type { NodeMetrics } from '#shared/model/metrics.ts'
 
 /** `used` is the busy time and `of` is the total time. Any unit works, because only their ratio matters. */
 export interface TimeUsage {

@@ -1,16 +1,11 @@
 // Tests the demo swarm's metrics end to end through the API handlers.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { z } from 'zod'
-import type { HandlerContext } from '../../../shared/contract/index.ts'
-import {
-  clusterMetrics,
-  metricsHistory,
-  type ClusterMetrics,
-  type TaskScope,
-} from '../../../shared/model/metrics.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
+import { clusterMetrics, metricsHistory, type ClusterMetrics, type TaskScope } from '#shared/model/metrics.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 import type { App } from '../../app.ts'
-import { testApp } from '../../../testing/appFixture.ts'
+import { testApp } from '#testing/appFixture.ts'
 
 let app: App
 const stop = new AbortController()

@@ -1,9 +1,9 @@
 // Reads the metrics of a demo node. The demo engine simulates the output of the metrics script that runs on
 // real nodes. It also simulates the metrics history.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { parseRecord } from '../../core/docker/fieldSchemas.ts'
-import type { Host } from '../../core/hosts/host.ts'
+import { AppError } from '#shared/errors.ts'
+import { parseRecord } from '#core/docker/fieldSchemas.ts'
+import type { Host } from '#core/hosts/host.ts'
 import type { Batch } from './history/series.ts'
 import type { Reader } from './nodeMetricsReader.ts'
 import { ReaderOutput } from './parseMetricsOutput.ts'

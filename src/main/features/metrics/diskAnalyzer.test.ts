@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest'
-import type { NodeDisk } from '../../../shared/model/nodeConnection.ts'
-import { clusterHealth } from '../../core/state/health/health.ts'
-import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
-import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
+import type { NodeDisk } from '#shared/model/nodeConnection.ts'
+import { clusterHealth } from '#core/state/health/health.ts'
+import { sampleNode, sampleState } from '#testing/state/samples.ts'
+import type { ResourcePressure } from '#core/state/health/resourcePressure.ts'
 import { DiskAnalyzer, growthOf } from './diskAnalyzer.ts'
 
 const MINUTE_MS = 60_000

@@ -1,9 +1,9 @@
 // Finds what is using a nearly full disk and estimates when it will be full. Refreshed once an hour,
 // and after space was freed.
-import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import { minUsefulBytes, type DiskContents } from '../../core/state/health/fullDisk.ts'
-import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
+import { HOUR_MS } from '#shared/util/unitSizes.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import { minUsefulBytes, type DiskContents } from '#core/state/health/fullDisk.ts'
+import type { ResourcePressure } from '#core/state/health/resourcePressure.ts'
 
 export interface DiskAnalyzerDeps {
   readonly read: (nodeId: string, signal: AbortSignal) => Promise<DiskContents>

@@ -1,10 +1,10 @@
 // Fallback for nodes without shell access. Docker's stats API has container metrics, but almost no host metrics.
 import { z } from 'zod'
-import type { AppError } from '../../../shared/errors.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { list, parseRecord } from '../../core/docker/fieldSchemas.ts'
-import { readInfo } from '../../core/docker/api/system.ts'
-import { readContainerSample } from '../../core/docker/api/containers.ts'
+import type { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { list, parseRecord } from '#core/docker/fieldSchemas.ts'
+import { readInfo } from '#core/docker/api/system.ts'
+import { readContainerSample } from '#core/docker/api/containers.ts'
 import type { HostCounters, Reading, TaskCounters } from './counters.ts'
 import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
 

@@ -1,8 +1,8 @@
-import type { NodeDisk } from '../../../shared/model/nodeConnection.ts'
-import { readLogSetting } from '../../../shared/services/serviceSettings.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { DiskContents } from '../../core/state/health/fullDisk.ts'
-import { readService } from '../../core/state/read/rawService.ts'
+import type { NodeDisk } from '#shared/model/nodeConnection.ts'
+import { readLogSetting } from '#shared/services/serviceSettings.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { DiskContents } from '#core/state/health/fullDisk.ts'
+import { readService } from '#core/state/read/rawService.ts'
 
 /** Only Docker's default driver, json-file, keeps unlimited logs. The options of other drivers can be secret. */
 export async function findUnlimitedLog(

@@ -1,7 +1,7 @@
 // Metrics keep a connection to each node open. The cluster feed uses it for container events, and polls less.
-import { pause } from '../../../shared/util/pause.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { Host } from '../../core/hosts/host.ts'
+import { pause } from '#shared/util/pause.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { Host } from '#core/hosts/host.ts'
 import type { Reader } from './nodeMetricsReader.ts'
 
 const RETRY_DELAY_MS = 30_000

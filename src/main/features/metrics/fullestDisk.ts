@@ -1,8 +1,8 @@
 // Finds a cluster's fullest disk, for the cluster list.
-import { getDiskPercent, selectFullerDisk } from '../../../shared/state/diskPercent.ts'
-import type { ConnectionSummary } from '../../../shared/state/cluster.ts'
-import type { ClusterMetrics } from '../../../shared/model/metrics.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import { getDiskPercent, selectFullerDisk } from '#shared/state/diskPercent.ts'
+import type { ConnectionSummary } from '#shared/state/cluster.ts'
+import type { ClusterMetrics } from '#shared/model/metrics.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 
 export type FullestDisk = NonNullable<ConnectionSummary['fullestDisk']>
 

@@ -1,5 +1,5 @@
-import type { Handlers } from '../../../shared/contract/index.ts'
-import type { ClusterMetrics, TaskScope } from '../../../shared/model/metrics.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import type { ClusterMetrics, TaskScope } from '#shared/model/metrics.ts'
 import type { MetricsSnapshot } from './clusterCollector.ts'
 import type { Metrics } from './metrics.ts'
 

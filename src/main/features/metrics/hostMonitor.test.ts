@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { clusterHealth } from '../../core/state/health/health.ts'
-import { connected, sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { bodiesByPath, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { clusterHealth } from '#core/state/health/health.ts'
+import { connected, sampleNode, sampleService, sampleState } from '#testing/state/samples.ts'
 import { HostMonitor } from './hostMonitor.ts'
 
 const ready = (id: string) => sampleNode({ id })

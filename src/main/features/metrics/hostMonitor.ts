@@ -1,12 +1,12 @@
 // Checks each node's clock and certificate once an hour. If a node is not ready, looks for the cause.
-import type { NodeMachine } from '../../../shared/model/nodeConnection.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { DAY_MS, HOUR_MS } from '../../../shared/util/unitSizes.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { Semaphore } from '../../core/jobs/semaphore.ts'
-import { readSystemDetails } from '../../core/nodeConnections/readSystemDetails.ts'
-import type { MonitorResult } from '../../core/state/health/resourcePressure.ts'
+import type { NodeMachine } from '#shared/model/nodeConnection.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { DAY_MS, HOUR_MS } from '#shared/util/unitSizes.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
+import { readSystemDetails } from '#core/nodeConnections/readSystemDetails.ts'
+import type { MonitorResult } from '#core/state/health/resourcePressure.ts'
 import { describeProbeError, probeLostNode, type LostNodeDiagnosis } from './probeLostNode.ts'
 
 interface HostCheck {

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { startDemoEngine } from '../../../demo/engine.ts'
-import { contract } from '../../../shared/contract/index.ts'
-import { localClient } from '../../../shared/rpc/localClient.ts'
-import { MIB } from '../../../shared/util/unitSizes.ts'
-import { testApp } from '../../../testing/appFixture.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { MIB } from '#shared/util/unitSizes.ts'
+import { testApp } from '#testing/appFixture.ts'
 
 test('an out-of-memory kill that is noticed after the limit was raised is no problem', async () => {
   const engine = await startDemoEngine({ nodes: 5, services: 7, isTour: true })

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest'
-import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
 import { Metrics, type MetricsDeps } from './metrics.ts'
 
 function unused(): never {

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ReaderOutput } from './parseMetricsOutput.ts'
 import { buildDiskScript, readerScript } from './metricsScript.ts'
-import { isLinux } from '../../../testing/platform/needs.ts'
+import { isLinux } from '#testing/platform/needs.ts'
 
 let folder = ''
 beforeEach(() => {

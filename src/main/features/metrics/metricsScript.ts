@@ -1,7 +1,7 @@
 // The long-running awk program that reads counters on a node. It spawns processes only for the disks, writes
 // no files, and exits when stdin closes. Works with mawk, gawk and BusyBox, and with cgroup v1 and v2.
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { containerdRootFunction } from '../../core/hosts/dockerDisks.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { containerdRootFunction } from '#core/hosts/dockerDisks.ts'
 
 /**
  * The program reads these commands from stdin:

@@ -1,7 +1,7 @@
 // Collects one node's metrics. Opens the reader on demand, and reopens it with a backoff after a failure.
-import type { AppError } from '../../../shared/errors.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
+import type { AppError } from '#shared/errors.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
 import type { ReadingPair } from './nodeMetrics.ts'
 import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
 import { NodeTaskMetrics } from './taskMetrics.ts'

@@ -1,5 +1,5 @@
 // Computes node metrics from two readings. If a counter has decreased, it was reset, and its rate is null.
-import type { NodeMetrics } from '../../../shared/model/metrics.ts'
+import type { NodeMetrics } from '#shared/model/metrics.ts'
 import type { Reading, TimeUsage } from './counters.ts'
 
 /** `before` is null for the first reading. Values such as memory usage are then available, but rates are not. */

@@ -1,6 +1,6 @@
 // Chooses how to read a node's metrics: with a shell script if possible, and otherwise through Docker's stats API.
-import { AppError } from '../../../shared/errors.ts'
-import type { Host } from '../../core/hosts/host.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Host } from '#core/hosts/host.ts'
 import type { Reading } from './counters.ts'
 import { demoReader } from './demoReader.ts'
 import { DockerStatsReader } from './dockerStatsReader.ts'

@@ -1,5 +1,5 @@
 // Parses one response of the reader script. See metricsScript.ts for the format.
-import { getDiskPercent } from '../../../shared/state/diskPercent.ts'
+import { getDiskPercent } from '#shared/state/diskPercent.ts'
 import type { HostCounters, Reading, TimeUsage, TaskCounters } from './counters.ts'
 import type { TaskContainer } from './nodeMetricsReader.ts'
 

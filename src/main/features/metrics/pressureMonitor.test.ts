@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import type { NodeMetrics, TaskMetrics } from '../../../shared/model/metrics.ts'
-import { clusterHealth } from '../../core/state/health/health.ts'
-import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
-import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
+import type { NodeMetrics, TaskMetrics } from '#shared/model/metrics.ts'
+import { clusterHealth } from '#core/state/health/health.ts'
+import { sampleNode, sampleService, sampleState } from '#testing/state/samples.ts'
+import type { ResourcePressure } from '#core/state/health/resourcePressure.ts'
 import { PressureMonitor } from './pressureMonitor.ts'
 
 const minutes = (after: number) => new Date(Date.UTC(2026, 0, 31, 10, after)).toISOString()

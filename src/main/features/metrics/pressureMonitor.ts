@@ -1,9 +1,9 @@
 // Detects sustained resource pressure in successive metrics readings. Short peaks are ignored.
-import { getDiskPercent, isLimitedByInodes, selectFullerDisk } from '../../../shared/state/diskPercent.ts'
-import type { TaskMetrics } from '../../../shared/model/metrics.ts'
-import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
-import type { DiskDetails } from '../../core/state/health/fullDisk.ts'
-import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
+import { getDiskPercent, isLimitedByInodes, selectFullerDisk } from '#shared/state/diskPercent.ts'
+import type { TaskMetrics } from '#shared/model/metrics.ts'
+import { MINUTE_MS } from '#shared/util/unitSizes.ts'
+import type { DiskDetails } from '#core/state/health/fullDisk.ts'
+import type { ResourcePressure } from '#core/state/health/resourcePressure.ts'
 import type { MetricsSnapshot } from './clusterCollector.ts'
 
 interface Rule {

@@ -1,15 +1,15 @@
 // Finds out why a node is down by connecting to it and reading its own `docker info`.
 import { z } from 'zod'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { readMembership, type SwarmMembership } from '../../core/docker/membership/swarmMembership.ts'
-import { hostOf } from '../../core/docker/membership/savedSwarmAddresses.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { isRaftStateDamaged } from '../../core/state/damagedRaftState.ts'
-import { findNewAddress, isSameNetwork } from '../../core/hosts/lostAddress.ts'
-import { readServerAddresses } from '../../core/hosts/serverAddresses.ts'
-import { describeExpiredCertificate } from '../../core/state/expiredCertificate.ts'
-import type { LostNodeResult } from '../../core/state/health/resourcePressure.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { readMembership, type SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import { hostOf } from '#core/docker/membership/savedSwarmAddresses.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { isRaftStateDamaged } from '#core/state/damagedRaftState.ts'
+import { findNewAddress, isSameNetwork } from '#core/hosts/lostAddress.ts'
+import { readServerAddresses } from '#core/hosts/serverAddresses.ts'
+import { describeExpiredCertificate } from '#core/state/expiredCertificate.ts'
+import type { LostNodeResult } from '#core/state/health/resourcePressure.ts'
 
 export type LostNodeDiagnosis = Omit<LostNodeResult, 'kind' | 'id'>
 type LostNode = Pick<SwarmNode, 'id' | 'hostname'>

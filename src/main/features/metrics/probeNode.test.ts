@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import {
   closeAlerts,
   cluster,
@@ -8,8 +8,8 @@ import {
   setClusters,
   setNodesDown,
   startWithChannel,
-} from '../../../testing/alerts/alertsFixture.ts'
-import { stub } from '../../../testing/stub.ts'
+} from '#testing/alerts/alertsFixture.ts'
+import { stub } from '#testing/stub.ts'
 import { Metrics, type MetricsDeps } from './metrics.ts'
 
 beforeEach(openAlerts)

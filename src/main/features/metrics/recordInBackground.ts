@@ -1,7 +1,7 @@
 // Records the metrics of saved clusters in the background, so that charts have a history.
-import type { Lease } from '../../core/store/crossProcessLease.ts'
-import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
-import type { Log } from '../../core/deps.ts'
+import type { Lease } from '#core/store/crossProcessLease.ts'
+import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
+import type { Log } from '#core/deps.ts'
 import type { History } from './history/historyClient.ts'
 import type { Metrics } from './metrics.ts'
 

@@ -1,6 +1,6 @@
 // The metrics of one node's tasks, and their totals by service. They are stored in typed arrays, with NaN for
 // unknown values, because 100,000 tasks would take 150 MB as objects.
-import type { ServiceMetrics, TaskMetrics } from '../../../shared/model/metrics.ts'
+import type { ServiceMetrics, TaskMetrics } from '#shared/model/metrics.ts'
 import type { TaskCounters } from './counters.ts'
 import { bytesPerSecond, percent, perSecond, rounded } from './nodeMetrics.ts'
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
+import { sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
 import { listWrittenFolders } from './writtenFolders.ts'
 
 const data = { written: ['/data'], hostPaths: ['/data'], localVolumes: [], readOnlyPaths: ['/media'] }

@@ -1,8 +1,8 @@
 // Lists the host folders that services write to, because they can be on other disks than Docker's data.
-import { needsHostPaths } from '../../core/state/health/missingMounts.ts'
-import { listLocalSources } from '../../core/state/health/dataFacts.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
+import { needsHostPaths } from '#core/state/health/missingMounts.ts'
+import { listLocalSources } from '#core/state/health/dataFacts.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { memoize } from '#shared/util/memoize.ts'
 
 /** By node ID. A stopped service's folder stays on the list, because stopping the service frees no space. */
 export const listWrittenFolders = memoize(

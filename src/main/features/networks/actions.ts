@@ -1,6 +1,6 @@
-import { commandLine } from '../../../shared/actions/index.ts'
-import { defineAction } from '../../core/actions/defineAction.ts'
-import { listNetworks } from '../../core/state/read/networks.ts'
+import { commandLine } from '#shared/actions/index.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
+import { listNetworks } from '#core/state/read/networks.ts'
 import { createNetwork, readNetworkContext, removeNetwork } from './networkActions.ts'
 import { createNetworkPreview, removeNetworkPreview } from './networkPreviews.ts'
 

@@ -1,5 +1,5 @@
 // Docker networks.
-import type { Core } from '../../core/core.ts'
+import type { Core } from '#core/core.ts'
 import { networksHandlers } from './handlers.ts'
 import { networkActions } from './actions.ts'
 

@@ -1,6 +1,6 @@
 // Removing a network can be undone only if an identical network can be created.
 import { afterEach, expect, it } from 'vitest'
-import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 import { readNetworkContext, removeNetwork } from './networkActions.ts'
 import { removeNetworkPreview } from './networkPreviews.ts'
 

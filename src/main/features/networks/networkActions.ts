@@ -1,20 +1,20 @@
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { predefinedNetworks, type Network } from '../../../shared/model/swarm/network.ts'
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { validateSubnets } from '../../../shared/network/networkValidation.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { listAttachedServices, inspectNetwork } from '../../core/state/read/networkDetails.ts'
-import { listNetworks } from '../../core/state/read/networks.ts'
-import { explainOverlayError } from '../../core/state/overlayCheck.ts'
-import { normalizeNetwork } from '../../core/state/records/networkRecord.ts'
-import { hasUnsupportedSettings, parseNetworkDetails } from '../../core/state/records/networkDetailsRecord.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { AppError } from '#shared/errors.ts'
+import { predefinedNetworks, type Network } from '#shared/model/swarm/network.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { validateSubnets } from '#shared/network/networkValidation.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { listAttachedServices, inspectNetwork } from '#core/state/read/networkDetails.ts'
+import { listNetworks } from '#core/state/read/networks.ts'
+import { explainOverlayError } from '#core/state/overlayCheck.ts'
+import { normalizeNetwork } from '#core/state/records/networkRecord.ts'
+import { hasUnsupportedSettings, parseNetworkDetails } from '#core/state/records/networkDetailsRecord.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import {
   removeNetwork as removeDockerNetwork,
   createNetwork as createDockerNetwork,
-} from '../../core/docker/api/networks.ts'
-import { formatList } from '../../core/actions/previewText.ts'
+} from '#core/docker/api/networks.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { nameTakenError } from '../secrets/index.ts'
 
 export type CreateNetworkAction = ActionOf<'network.create'>

@@ -1,9 +1,9 @@
-import type { Consequence } from '../../../shared/state/operation.ts'
-import type { Network } from '../../../shared/model/swarm/network.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { findNodeSubnetConflict } from '../../../shared/network/networkValidation.ts'
-import { recreatedByStackWarning, consequence, formatList } from '../../core/actions/previewText.ts'
-import type { PreviewBody } from '../../core/actions/defineAction.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { findNodeSubnetConflict } from '#shared/network/networkValidation.ts'
+import { recreatedByStackWarning, consequence, formatList } from '#core/actions/previewText.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import {
   checkNetwork,
   assertRemovable,

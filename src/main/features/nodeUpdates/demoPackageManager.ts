@@ -1,6 +1,6 @@
 // Simulated packages for a node of the demo swarm, which has no shell.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { pause } from '#shared/util/pause.ts'
 import type { Server } from './sshPackageManager.ts'
 
 const STEP_MS = 700

@@ -1,8 +1,8 @@
 // Predicts whether upgrading Docker on one node at a time would interrupt encrypted networks.
-import type { NodeUpdates } from '../../../shared/model/nodeUpdates.ts'
-import { describeEncryptionConflict } from '../../core/docker/engineBugs.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { usesNetwork } from '../../core/state/health/engineBugFindings.ts'
+import type { NodeUpdates } from '#shared/model/nodeUpdates.ts'
+import { describeEncryptionConflict } from '#core/docker/engineBugs.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { usesNetwork } from '#core/state/health/engineBugFindings.ts'
 import { ENGINE_PACKAGE, selectPackages } from './packageScripts.ts'
 import type { UpdateAction } from './updatePlan.ts'
 

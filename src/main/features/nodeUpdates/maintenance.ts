@@ -1,17 +1,17 @@
 // Takes a node out of service for maintenance and puts it back afterward. Services with local data get a
 // temporary placement constraint, so that Swarm does not move them away from their data.
-import { AppError } from '../../../shared/errors.ts'
-import type { Availability } from '../../../shared/model/swarm/node.ts'
-import { isJob } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { findPlacementFailure } from '../../../shared/swarm/placement.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { runInSlices } from '../../core/jobs/runInSlices.ts'
-import { getNode } from '../../core/state/read/nodes.ts'
-import { listRawServices } from '../../core/state/read/rawServices.ts'
-import { listTasksOf } from '../../core/state/read/tasksByService.ts'
-import { isIdle, readReplicas } from '../../core/state/health/replicas.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Availability } from '#shared/model/swarm/node.ts'
+import { isJob } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { findPlacementFailure } from '#shared/swarm/placement.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { runInSlices } from '#core/jobs/runInSlices.ts'
+import { getNode } from '#core/state/read/nodes.ts'
+import { listRawServices } from '#core/state/read/rawServices.ts'
+import { listTasksOf } from '#core/state/read/tasksByService.ts'
+import { isIdle, readReplicas } from '#core/state/health/replicas.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
 import {
   BROKEN_ROUTES_LABEL,
   changeNode,

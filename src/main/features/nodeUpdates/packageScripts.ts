@@ -1,6 +1,6 @@
 // Shell scripts for apt and dnf, and the parser for their output.
-import type { PackageUpdate, PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
+import type { PackageUpdate, PendingUpdates } from '#shared/model/nodeUpdates.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
 
 type PackageManager = PendingUpdates['packageManager']
 

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { runToEnd } from '../../core/actions/steps.ts'
+import { AppError } from '#shared/errors.ts'
+import { runToEnd } from '#core/actions/steps.ts'
 import { poll } from './poll.ts'
 
 it.each([

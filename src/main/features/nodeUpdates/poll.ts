@@ -1,10 +1,10 @@
-import { AppError } from '../../../shared/errors.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { StepProgress } from '../../core/actions/steps.ts'
-import { pollAttempts } from '../../core/jobs/waitUntil.ts'
-import { isFailedLogin, isRebootError } from '../../core/jobs/retryPolicy.ts'
+import { AppError } from '#shared/errors.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { StepProgress } from '#core/actions/steps.ts'
+import { pollAttempts } from '#core/jobs/waitUntil.ts'
+import { isFailedLogin, isRebootError } from '#core/jobs/retryPolicy.ts'
 
 export type Work<Result = void> = AsyncGenerator<StepProgress, Result>
 

@@ -1,10 +1,10 @@
 // Checks the quorum before a node restarts, and the node's membership and network afterward.
-import { AppError } from '../../../shared/errors.ts'
-import type { BrokenRoute, NetworkTest } from '../../../shared/model/setup/networkTest.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { runToEnd } from '../../core/actions/steps.ts'
-import type { SwarmMembership } from '../../core/docker/membership/swarmMembership.ts'
-import { getNode, listNodes } from '../../core/state/read/nodes.ts'
+import { AppError } from '#shared/errors.ts'
+import type { BrokenRoute, NetworkTest } from '#shared/model/setup/networkTest.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { runToEnd } from '#core/actions/steps.ts'
+import type { SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import { getNode, listNodes } from '#core/state/read/nodes.ts'
 import {
   createOverlayRepair,
   inspectWithRetry,

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { contract } from '../../../shared/contract/index.ts'
-import { localClient } from '../../../shared/rpc/localClient.ts'
-import { testApp } from '../../../testing/appFixture.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 
 test('an automation rule updates every node of the demo swarm, and the REST API reports the result', async () => {
   const app = await testApp()

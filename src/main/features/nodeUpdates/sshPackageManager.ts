@@ -1,14 +1,14 @@
 // Inspects, upgrades and reboots a node's operating system over SSH.
 import { randomUUID } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { withTimeout, runWithTimeout } from '../../../shared/util/withTimeout.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { createCommandFailedError } from '../../core/hosts/scriptFailure.ts'
-import { detachFunction } from '../../core/dockerRestart/dockerRestartScript.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { PendingUpdates } from '#shared/model/nodeUpdates.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { withTimeout, runWithTimeout } from '#shared/util/withTimeout.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { createCommandFailedError } from '#core/hosts/scriptFailure.ts'
+import { detachFunction } from '#core/dockerRestart/dockerRestartScript.ts'
 import {
   buildInstallScript,
   findErrorLine,

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { TASK_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
+import { AppError } from '#shared/errors.ts'
+import { TASK_ID_LABEL } from '#shared/util/dockerLabels.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { bodiesByPath, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { nodeOf } from '#testing/services/swarmFixtures.ts'
 import { describeStandaloneContainers } from './standaloneContainers.ts'
 
 const { signal } = new AbortController()

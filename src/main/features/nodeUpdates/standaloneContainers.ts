@@ -1,9 +1,9 @@
 // Names the containers outside the swarm that a node update can stop. A drain does not move them.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Consequence } from '../../../shared/state/operation.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { consequence, formatList } from '../../core/actions/previewText.ts'
-import type { Engine } from '../../core/docker/engine.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { listStandaloneContainers, type StandaloneContainer } from '../cluster/index.ts'
 import { queryNodes } from '../nodes/index.ts'
 

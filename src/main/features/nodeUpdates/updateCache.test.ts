@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
+import { nodeOf } from '#testing/services/swarmFixtures.ts'
 import { createUpdateCache } from './updateCache.ts'
 
 test('checks each node once, four nodes at a time', async () => {

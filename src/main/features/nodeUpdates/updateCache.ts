@@ -1,9 +1,9 @@
 // Caches the pending updates of a cluster's nodes, and limits how many nodes are checked at once.
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { NodeUpdates } from '../../../shared/model/nodeUpdates.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
-import { Semaphore } from '../../core/jobs/semaphore.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { NodeUpdates } from '#shared/model/nodeUpdates.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
 import type { Server } from './sshPackageManager.ts'
 
 const MAX_CONCURRENT_NODES = 4

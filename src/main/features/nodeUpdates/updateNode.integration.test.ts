@@ -1,19 +1,14 @@
 import { beforeAll, expect, test, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type { BrokenRoute, NetworkState } from '../../../shared/model/setup/networkTest.ts'
-import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
-import { rawNode, rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import {
-  fakeNodeHost,
-  run as runAction,
-  runSteps,
-  startFakeSwarm,
-} from '../../../testing/nodes/nodeActionFixture.ts'
-import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
-import { sampleNetwork } from '../../../testing/shared/samples.ts'
-import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
-import { listNodes } from '../../core/state/read/nodes.ts'
+import { AppError } from '#shared/errors.ts'
+import type { BrokenRoute, NetworkState } from '#shared/model/setup/networkTest.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { rawNode, rawService, rawTask } from '#testing/engine/swarmObjects.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { fakeNodeHost, run as runAction, runSteps, startFakeSwarm } from '#testing/nodes/nodeActionFixture.ts'
+import { nodeOf } from '#testing/services/swarmFixtures.ts'
+import { sampleNetwork } from '#testing/shared/samples.ts'
+import { sampleNode, sampleService, sampleState } from '#testing/state/samples.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
 import { nodeUpdateActions } from './actions.ts'
 import { createDemoServer } from './demoPackageManager.ts'
 import type { Work } from './poll.ts'

@@ -1,14 +1,14 @@
 // Updates the packages of one node. Each phase first reads the node's current state, so an interrupted update
 // can be resumed by running it again.
 import { isDeepStrictEqual } from 'node:util'
-import { AppError } from '../../../shared/errors.ts'
-import { UNSUPPORTED_REASON, type PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { formatList, pluralize } from '../../core/actions/previewText.ts'
-import type { Outcome } from '../../core/actions/steps.ts'
-import { getNode } from '../../core/state/read/nodes.ts'
+import { AppError } from '#shared/errors.ts'
+import { UNSUPPORTED_REASON, type PendingUpdates } from '#shared/model/nodeUpdates.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { formatList, pluralize } from '#core/actions/previewText.ts'
+import type { Outcome } from '#core/actions/steps.ts'
+import { getNode } from '#core/state/read/nodes.ts'
 import { readUnlockKey } from '../cluster/index.ts'
-import { retryTransient } from '../../core/dockerRestart/retryTransient.ts'
+import { retryTransient } from '#core/dockerRestart/retryTransient.ts'
 import { RESTORE_LABEL } from '../nodes/index.ts'
 import { staleValueError } from '../services/index.ts'
 import {

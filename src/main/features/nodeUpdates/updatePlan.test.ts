@@ -1,13 +1,6 @@
 import { expect, test } from 'vitest'
-import { runToCompletion } from '../../../testing/runToCompletion.ts'
-import {
-  byId,
-  manager,
-  nodeOf,
-  requirementsOf,
-  serviceOf,
-  taskOf,
-} from '../../../testing/services/swarmFixtures.ts'
+import { runToCompletion } from '#testing/runToCompletion.ts'
+import { byId, manager, nodeOf, requirementsOf, serviceOf, taskOf } from '#testing/services/swarmFixtures.ts'
 import { planDrain, RESTORE_LABEL } from '../nodes/index.ts'
 import { assertDrainable, findQuorumProblem, selectNodes } from './updatePlan.ts'
 

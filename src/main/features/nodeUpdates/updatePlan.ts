@@ -1,16 +1,16 @@
 // Decides the order in which nodes are updated, and whether a node can be taken out of service.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { availability, type Availability, type SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { localData } from '../../../shared/model/swarm/service.ts'
-import type { PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
-import { hostPortsOf } from '../../../shared/swarm/placement.ts'
-import { byName } from '../../../shared/text/naturalSort.ts'
-import { formatList } from '../../core/actions/previewText.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { availability, type Availability, type SwarmNode } from '#shared/model/swarm/node.ts'
+import { localData } from '#shared/model/swarm/service.ts'
+import type { PendingUpdates } from '#shared/model/nodeUpdates.ts'
+import { hostPortsOf } from '#shared/swarm/placement.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { quorumOf, RESTORE_LABEL, type DrainContext, type ServiceMove } from '../nodes/index.ts'
 import { isLive } from '../services/index.ts'
 import { selectPackages } from './packageScripts.ts'
-import type { Proposal } from '../../core/actions/proposal.ts'
+import type { Proposal } from '#core/actions/proposal.ts'
 
 export type UpdateAction = ActionOf<'node.update'>
 

@@ -1,6 +1,6 @@
-import type { NetworkState } from '../../../shared/model/setup/networkTest.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
+import type { NetworkState } from '#shared/model/setup/networkTest.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import type { Server } from './sshPackageManager.ts'
 import type { UpdateCache } from './updateCache.ts'
 

@@ -1,24 +1,24 @@
 // Uses the drain plan to predict how a node failure affects each service and the quorum, and suggests fixes.
-import type { Action } from '../../../shared/actions/index.ts'
-import { constraintLabel, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import type { FailureCause } from '../../../shared/state/nodeFailure.ts'
-import { localData } from '../../../shared/model/swarm/service.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { Action } from '#shared/actions/index.ts'
+import { constraintLabel, labelKeyOf, meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import type { FailureCause } from '#shared/state/nodeFailure.ts'
+import { localData } from '#shared/model/swarm/service.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import {
   hostPortsOf,
   findPlacementFailure,
   type Obstacle,
   type PlacementFailure,
-} from '../../../shared/swarm/placement.ts'
-import { pluralize, formatList } from '../../core/actions/previewText.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+} from '#shared/swarm/placement.ts'
+import { pluralize, formatList } from '#core/actions/previewText.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import type { DrainContext, PlacementIndex, ServiceMove } from './drain/drainPlan.ts'
 import { quorumOf, faultToleranceOf } from './roles/quorum.ts'
-import { capitalize } from '../../../shared/text/strings.ts'
-import { isDatabase, publishesDatabasePort } from '../../../shared/databases/databasePorts.ts'
-import { canUnpinFrom, findUnpinRisk, toUnpinAction } from '../../../shared/state/unpin.ts'
-import { namesNode } from '../../../shared/swarm/dataPin.ts'
-import { isImageConstraint } from '../../../shared/swarm/imageConstraint.ts'
+import { capitalize } from '#shared/text/strings.ts'
+import { isDatabase, publishesDatabasePort } from '#shared/databases/databasePorts.ts'
+import { canUnpinFrom, findUnpinRisk, toUnpinAction } from '#shared/state/unpin.ts'
+import { namesNode } from '#shared/swarm/dataPin.ts'
+import { isImageConstraint } from '#shared/swarm/imageConstraint.ts'
 
 export type FailureAnalysisState = Pick<ClusterState, 'nodes' | 'services' | 'tasks' | 'backups'>
 

@@ -1,20 +1,20 @@
 // API handlers for nodes. Node data is read from Docker on every request, not from a cache. Changes to the
 // way Swarmdeck connects to a node are written to the audit log.
-import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
-import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
-import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
-import { readNodeDiskUsage } from '../../core/nodeConnections/readNodeDiskUsage.ts'
-import { readSystemDetails } from '../../core/nodeConnections/readSystemDetails.ts'
-import { runInSlices } from '../../core/jobs/runInSlices.ts'
-import type { AuditLog } from '../../core/store/auditLog.ts'
-import { getNode, inspectNode, listNodes } from '../../core/state/read/nodes.ts'
-import { listNodeTasks } from '../../core/state/read/tasks.ts'
-import { readClusterInfo } from '../../core/state/read/clusterInfo.ts'
+import type { Caller, Handlers } from '#shared/contract/index.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import { DEFAULT_DATA_PATH_PORT } from '#shared/model/swarm/swarm.ts'
+import type { NodeConnections } from '#core/nodeConnections/nodeConnections.ts'
+import { readNodeDiskUsage } from '#core/nodeConnections/readNodeDiskUsage.ts'
+import { readSystemDetails } from '#core/nodeConnections/readSystemDetails.ts'
+import { runInSlices } from '#core/jobs/runInSlices.ts'
+import type { AuditLog } from '#core/store/auditLog.ts'
+import { getNode, inspectNode, listNodes } from '#core/state/read/nodes.ts'
+import { listNodeTasks } from '#core/state/read/tasks.ts'
+import { readClusterInfo } from '#core/state/read/clusterInfo.ts'
 import { getKnownAddresses, getUfwCommand } from '../firewall/index.ts'
 import type { NetworkMonitor } from './network/networkMonitor.ts'
 import { predictNodeFailure } from './predictNodeFailure.ts'
-import type { ClusterReader } from '../../core/state/clusterReader.ts'
+import type { ClusterReader } from '#core/state/clusterReader.ts'
 
 export interface NodesDeps {
   readonly clusters: ClusterReader

@@ -1,6 +1,6 @@
 // Sets up the actions and API handlers for nodes, and starts the scheduled network tests between nodes.
-import type { Core } from '../../core/core.ts'
-import { bindTools } from '../../core/actions/defineAction.ts'
+import type { Core } from '#core/core.ts'
+import { bindTools } from '#core/actions/defineAction.ts'
 import { nodesHandlers } from './handlers.ts'
 import { createNetworkTestStore } from './network/networkTestStore.ts'
 import { NetworkMonitor } from './network/networkMonitor.ts'
@@ -37,7 +37,7 @@ export { findMeshProblem, summarizeMesh } from './network/overlay/summarizeMesh.
 export { applyPortRestriction } from './portRestriction/applyPortRestriction.ts'
 export { preparePromotion } from './network/preparePromotion.ts'
 export { probeServers, type ProbeServer } from './network/probeServers.ts'
-export { compareRaftAddress } from '../../core/state/staleRaftAddress.ts'
+export { compareRaftAddress } from '#core/state/staleRaftAddress.ts'
 export { findStaleAddresses, assertNoStaleAddress } from './roles/staleManagerAddress.ts'
 export { isAvailableManager, acceptQuorumRisk, forcible, quorumOf } from './roles/quorum.ts'
 export { changeNode } from './nodeRequests.ts'

@@ -1,11 +1,11 @@
 // Previews a label change: which services become eligible for the node, and which have to leave it.
-import type { ActionPreview, Consequence } from '../../../shared/state/operation.ts'
-import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import type { ActionPreview, Consequence } from '#shared/state/operation.ts'
+import { labelChanges } from '#shared/swarm/labelChanges.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { labelKeyOf, meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import type { NodeContext } from './drain/availabilityPreview.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
+import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
 import { liveTasks } from '../services/index.ts'
 
 /** @param after the node's complete set of labels after the change */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { startFakeSwarm, run, leaderAndTwoWorkers } from '../../../testing/nodes/nodeActionFixture.ts'
-import { rawNode } from '../../../testing/engine/swarmObjects.ts'
+import { startFakeSwarm, run, leaderAndTwoWorkers } from '#testing/nodes/nodeActionFixture.ts'
+import { rawNode } from '#testing/engine/swarmObjects.ts'
 
 test('commands use the node id if two nodes share a hostname', async () => {
   const swarm = await startFakeSwarm({

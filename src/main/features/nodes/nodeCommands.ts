@@ -1,5 +1,5 @@
-import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { commandLine, type ActionOf } from '#shared/actions/index.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 
 type NodeRef = Pick<SwarmNode, 'id' | 'hostname'>
 

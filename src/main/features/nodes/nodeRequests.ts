@@ -1,12 +1,12 @@
 // Reads a node exactly as Docker returns it, and updates its spec with retries on version conflicts.
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
-import { isManagerTimeout, retryDuringElection } from '../../core/state/leaderElection.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { updateObject } from '../../core/docker/api/objects.ts'
-import { inspectNode } from '../../core/state/read/nodes.ts'
-import { MAX_UPDATE_ATTEMPTS, retryOnConflict } from '../../core/docker/retryOnConflict.ts'
-import { parseRawObject } from '../../core/docker/fieldSchemas.ts'
+import { isManagerTimeout, retryDuringElection } from '#core/state/leaderElection.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { updateObject } from '#core/docker/api/objects.ts'
+import { inspectNode } from '#core/state/read/nodes.ts'
+import { MAX_UPDATE_ATTEMPTS, retryOnConflict } from '#core/docker/retryOnConflict.ts'
+import { parseRawObject } from '#core/docker/fieldSchemas.ts'
 
 /**
  * A custom schema is needed because `z.record` drops a label named `__proto__`. The next node update would

@@ -1,10 +1,10 @@
-import type { Remedy } from '../../../shared/model/setup/machineCheck.ts'
-import type { NetworkState, OverlayTest } from '../../../shared/model/setup/networkTest.ts'
-import type { Action } from '../../../shared/actions/index.ts'
-import type { ActionPreview, Operation } from '../../../shared/state/operation.ts'
-import type { RunAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionContext } from '../../core/actions/defineAction.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
+import type { Remedy } from '#shared/model/setup/machineCheck.ts'
+import type { NetworkState, OverlayTest } from '#shared/model/setup/networkTest.ts'
+import type { Action } from '#shared/actions/index.ts'
+import type { ActionPreview, Operation } from '#shared/state/operation.ts'
+import type { RunAction } from '#core/actions/acceptedAction.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 
 export interface NodeTools extends ActionTools {
   readonly previewAction: (action: Action, context: ActionContext) => Promise<ActionPreview>

@@ -1,19 +1,12 @@
 import { expect, test } from 'vitest'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { runToCompletion } from '../../../testing/runToCompletion.ts'
-import {
-  requirementsOf,
-  byId,
-  manager,
-  nodeOf,
-  serviceOf,
-  taskOf,
-} from '../../../testing/services/swarmFixtures.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { runToCompletion } from '#testing/runToCompletion.ts'
+import { requirementsOf, byId, manager, nodeOf, serviceOf, taskOf } from '#testing/services/swarmFixtures.ts'
 import { predictNodeFailure } from './predictNodeFailure.ts'
 import { getSinglePointsOfFailure } from './singlePointsOfFailure.ts'
-import { stub } from '../../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 
 const threeManagers = [manager('node1'), manager('node2'), manager('node3')]
 const workers = [nodeOf('node4'), nodeOf('node5')]

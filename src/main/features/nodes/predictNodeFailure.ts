@@ -1,10 +1,10 @@
 // Predicts what would happen if a node failed now. Reads only the cached cluster state and sends no requests.
-import type { FailureFinding, NodeFailure } from '../../../shared/state/nodeFailure.ts'
-import { localData } from '../../../shared/model/swarm/service.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { hostPortsOf } from '../../../shared/swarm/placement.ts'
-import { pluralize, formatList } from '../../core/actions/previewText.ts'
-import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
+import type { FailureFinding, NodeFailure } from '#shared/state/nodeFailure.ts'
+import { localData } from '#shared/model/swarm/service.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { hostPortsOf } from '#shared/swarm/placement.ts'
+import { pluralize, formatList } from '#core/actions/previewText.ts'
+import type { SliceableWork } from '#core/jobs/runInSlices.ts'
 import { buildPlacementIndex, planMoves, type DrainContext, type ServiceMove } from './drain/drainPlan.ts'
 import { quorumOf } from './roles/quorum.ts'
 import {
@@ -18,7 +18,7 @@ import {
   causesOf,
   suggestQuorumFix,
 } from './failureImpact.ts'
-import { usesShareOn } from '../../../shared/storage/fileServer.ts'
+import { usesShareOn } from '#shared/storage/fileServer.ts'
 
 const toDrainContext = ({ nodes, services, tasks }: FailureAnalysisState, node: SwarmNode): DrainContext => ({
   node,

@@ -1,10 +1,10 @@
 import { getEventListeners, once } from 'node:events'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest'
-import type { NodeReadStatus } from '../../../shared/model/data/volume.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode } from '../../../testing/state/samples.ts'
+import type { NodeReadStatus } from '#shared/model/data/volume.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode } from '#testing/state/samples.ts'
 import { queryNodes } from './queryNodes.ts'
 
 let fake: FakeEngine

@@ -1,14 +1,14 @@
 // Runs the same query against Docker on every node, a few nodes at a time, and yields partial results.
-import { AppError, type AppErrorData } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { NodeReadStatus } from '../../../shared/model/data/volume.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { Semaphore } from '../../core/jobs/semaphore.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
-import { findShareHang } from '../../core/state/health/shareMounts.ts'
+import { AppError, type AppErrorData } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { NodeReadStatus } from '#shared/model/data/volume.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import { findShareHang } from '#core/state/health/shareMounts.ts'
 
 const MAX_CONCURRENT_NODES = 8
 /**

@@ -1,12 +1,12 @@
 // Checks whether Swarmdeck can connect directly to Docker on a node. Some requests, such as leaving the
 // swarm, cannot be sent through a manager.
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { readMembership } from '../../core/docker/membership/swarmMembership.ts'
-import { isNotFound } from '../../core/docker/notFound.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import { isNotFound } from '#core/docker/notFound.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 
 /** `address` is for display, for example `root@10.0.0.13`. */
 export type NodeReachability =

@@ -1,10 +1,10 @@
 // Finds the nodes whose failure alone would take down a service or break the quorum.
-import { byName } from '../../../shared/text/naturalSort.ts'
-import type { SinglePoint } from '../../../shared/state/nodeFailure.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { runInSlices, type SliceableWork } from '../../core/jobs/runInSlices.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { SinglePoint } from '#shared/state/nodeFailure.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { runInSlices, type SliceableWork } from '#core/jobs/runInSlices.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import {
   buildPlacementIndex,
   planSingleNodeMoves,
@@ -12,7 +12,7 @@ import {
   type PlacementIndex,
 } from './drain/drainPlan.ts'
 import { quorumOf } from './roles/quorum.ts'
-import { capitalize } from '../../../shared/text/strings.ts'
+import { capitalize } from '#shared/text/strings.ts'
 import {
   type FailureAnalysisState,
   nameOf,

@@ -1,6 +1,6 @@
 // The node labels that record an unfinished node update. A label survives a crash and is visible to every
 // Swarmdeck instance.
-import type { Availability } from '../../../shared/model/swarm/node.ts'
+import type { Availability } from '#shared/model/swarm/node.ts'
 import type { RawNodeSpec } from './nodeRequests.ts'
 
 /** The availability that the node had before the update. */

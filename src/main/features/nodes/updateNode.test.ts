@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { fakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
-import { rawNode } from '../../../testing/engine/swarmObjects.ts'
+import { fakeSwarm } from '#testing/engine/fakeSwarm.ts'
+import { rawNode } from '#testing/engine/swarmObjects.ts'
 import { setAvailability, setLabels } from './updateNode.ts'
 
 it('updates a node only if its availability or labels differ', async () => {

@@ -1,15 +1,15 @@
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
-import { availability } from '../../../shared/model/swarm/node.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { labelChanges } from '#shared/swarm/labelChanges.ts'
+import { availability } from '#shared/model/swarm/node.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import { staleValueError } from '../services/index.ts'
-import { retryDuringElection } from '../../core/state/leaderElection.ts'
-import { listNodes } from '../../core/state/read/nodes.ts'
+import { retryDuringElection } from '#core/state/leaderElection.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
 import { getNodeCommands } from './nodeCommands.ts'
 import { changeNode, hostnameOf, readNode, type RawNode } from './nodeRequests.ts'
 import { withAvailability } from './updateLabels.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
+import { stableStringify } from '#shared/util/json.ts'
 
 export type AvailabilityAction = ActionOf<'node.availability'>
 export type LabelsAction = ActionOf<'node.labels'>

@@ -1,8 +1,8 @@
 // Chooses a reachable node for a one-off task.
-import { AppError } from '../../../shared/errors.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
-import type { RawService, RawSpec } from '../../core/state/read/rawService.ts'
+import { AppError } from '#shared/errors.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import type { RawService, RawSpec } from '#core/state/read/rawService.ts'
 import { findDataNodes, type PreflightContext } from '../preflight/index.ts'
 import { findEligibleNodes, findUnschedulable, nodeNames } from '../services/index.ts'
 

@@ -1,11 +1,11 @@
 // Waits for a one-off task to start, and explains why it has ended.
-import { AppError } from '../../../shared/errors.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import type { TemporaryService } from '../../core/containers/temporaryService.ts'
-import { isNotFound } from '../../core/docker/notFound.ts'
-import { waitUntil } from '../../core/jobs/waitUntil.ts'
-import { describeTaskFailure } from '../../core/state/health/taskFailure.ts'
-import { hasEnded } from '../../core/state/taskPhase.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import type { TemporaryService } from '#core/containers/temporaryService.ts'
+import { isNotFound } from '#core/docker/notFound.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
+import { describeTaskFailure } from '#core/state/health/taskFailure.ts'
+import { hasEnded } from '#core/state/taskPhase.ts'
 
 const POLL_INTERVAL_MS = 200
 /** How long the manager may take to learn that a container has stopped. */

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { ONE_OFF_LABEL } from '../../../shared/model/swarm/service.ts'
-import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
-import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleState } from '../../../testing/state/samples.ts'
-import { stub } from '../../../testing/stub.ts'
+import { ONE_OFF_LABEL } from '#shared/model/swarm/service.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { bodiesByPath, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleState } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
 import { withOneOffTask } from './index.ts'
 
 test('removes the finished tasks of earlier commands, but not those that a colleague still uses', async () => {

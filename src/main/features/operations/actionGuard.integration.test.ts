@@ -1,15 +1,15 @@
 // Tests updating a service that has a local volume but no placement constraint, on the demo swarm. See
 // actionGuard.lab.ts for a real swarm, and hazards.integration.test.ts for the changes that are refused.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
-import { databaseLabel } from '../../../shared/databases/databaseStateLabels.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import { eventually } from '../../../testing/lab/eventually.ts'
-import { clientOf, runToSuccess } from '../../../testing/storage/volumeMigrationFixture.ts'
-import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { rawService } from '../../core/state/read/rawService.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import { databaseLabel } from '#shared/databases/databaseStateLabels.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { rawService } from '#core/state/read/rawService.ts'
 
 beforeAll(startFastClock)
 

@@ -1,15 +1,15 @@
 // Runs the preflight for every action. An action proposes its changes first, so that its preview shows the
 // problems and a refusal leaves everything untouched. Any other write to a service is checked as it is sent.
-import { getAffectedResources, type Action } from '../../../shared/actions/index.ts'
-import { preventsStart } from '../../../shared/compose/planSummary.ts'
-import type { ActionPreview, Advice } from '../../../shared/state/operation.ts'
-import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools, PinJournal } from '../../core/actions/actionTools.ts'
-import type { ActionContext } from '../../core/actions/defineAction.ts'
-import { consequence, forService } from '../../core/actions/previewText.ts'
-import type { PreflightPass, Proposal } from '../../core/actions/proposal.ts'
-import { runToEnd } from '../../core/actions/steps.ts'
-import type { Engine } from '../../core/docker/engine.ts'
+import { getAffectedResources, type Action } from '#shared/actions/index.ts'
+import { preventsStart } from '#shared/compose/planSummary.ts'
+import type { ActionPreview, Advice } from '#shared/state/operation.ts'
+import type { AcceptedAction, StepTools } from '#core/actions/acceptedAction.ts'
+import type { ActionTools, PinJournal } from '#core/actions/actionTools.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { consequence, forService } from '#core/actions/previewText.ts'
+import type { PreflightPass, Proposal } from '#core/actions/proposal.ts'
+import { runToEnd } from '#core/actions/steps.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import {
   assertAccepted,
   assertNotStopped,

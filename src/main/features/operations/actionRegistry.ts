@@ -1,10 +1,10 @@
-import { commandLine, type Action, type ActionKind, type ActionOf } from '../../../shared/actions/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { ActionPreview } from '../../../shared/state/operation.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionDefinition, ActionTable, ActionContext } from '../../core/actions/defineAction.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { commandLine, type Action, type ActionKind, type ActionOf } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionPreview } from '#shared/state/operation.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import type { ActionDefinition, ActionTable, ActionContext } from '#core/actions/defineAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 
 export interface ActionRegistry<Tools = ActionTools> {
   /** Calls `connect` only if the action needs the cluster's Docker API. Otherwise returns a placeholder. */

@@ -1,6 +1,6 @@
 // Provides the cluster state for one run of an action. The state is always read after the run began.
-import type { ClusterFeed } from '../../core/state/clusterFeed.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { ClusterFeed } from '#core/state/clusterFeed.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 
 /** The checks of one action share a read, unless slow work such as a Git clone happens between them. */
 const MAX_AGE_MS = 5_000

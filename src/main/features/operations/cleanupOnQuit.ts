@@ -1,16 +1,16 @@
 // Tracks the temporary changes that a multi-step operation makes. On shutdown, Swarmdeck verifies that
 // they were reverted and reports any that remain.
-import type { Operation } from '../../../shared/state/operation.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { readTasks } from '../../core/actions/readTasks.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { orNull } from '../../core/docker/notFound.ts'
-import { readService, replicasOf } from '../../core/state/read/rawService.ts'
-import type { ReplicaJournal } from '../../core/actions/actionTools.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { pause } from '#shared/util/pause.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import { readTasks } from '#core/actions/readTasks.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { orNull } from '#core/docker/notFound.ts'
+import { readService, replicasOf } from '#core/state/read/rawService.ts'
+import type { ReplicaJournal } from '#core/actions/actionTools.ts'
 import type { ReplicaChange } from './replicaChangeStore.ts'
-import { isTransientError } from '../../core/jobs/retryPolicy.ts'
+import { isTransientError } from '#core/jobs/retryPolicy.ts'
 
 const POLL_INTERVAL_MS = 500
 

@@ -1,10 +1,10 @@
 // Another tool changes a service while an operation waits for it.
 import { beforeAll, expect, it, vi } from 'vitest'
-import { withPath, type Json } from '../../../shared/util/json.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { startSharedSwarm } from '../../../testing/stacks/sharedSwarm.ts'
-import * as watchers from '../../core/actions/watchServiceUpdate.ts'
-import * as rawServices from '../../core/state/read/rawService.ts'
+import { withPath, type Json } from '#shared/util/json.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
+import * as watchers from '#core/actions/watchServiceUpdate.ts'
+import * as rawServices from '#core/state/read/rawService.ts'
 import { updateServiceSpec } from '../services/index.ts'
 
 beforeAll(startFastClock)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { operation } from '../../../shared/state/operation.ts'
+import { operation } from '#shared/state/operation.ts'
 import { createOperation } from './createOperation.ts'
 
 const scaleTo = (replicas: number) => ({ kind: 'service.scale', service: 'web', replicas }) as const

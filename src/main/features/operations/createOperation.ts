@@ -6,10 +6,10 @@ import {
   getActionLabels,
   withoutSecrets,
   type Action,
-} from '../../../shared/actions/index.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+} from '#shared/actions/index.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 
 /**
  * The accepted action and its undo include values that were read from Docker. Other tools can set values that

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import type { OperationStep } from '../../../shared/state/operation.ts'
+import type { OperationStep } from '#shared/state/operation.ts'
 import { describeInterruptedRecovery } from './describeInterruptedRecovery.ts'
 
 const restore = { kind: 'swarm.restore', backup: 'b1' } as const

@@ -2,10 +2,10 @@
 // confirms such a change just before the node can become the leader. Without that confirmation, a script on
 // the node rolls the change back (see raftState/dockerRestartScript.ts).
 import { basename, dirname } from 'node:path/posix'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { serviceCommand, defaultService } from '../../core/dockerRestart/dockerServiceCommands.ts'
-import { getStepFacts } from '../../../shared/state/legacyText.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { serviceCommand, defaultService } from '#core/dockerRestart/dockerServiceCommands.ts'
+import { getStepFacts } from '#shared/state/legacyText.ts'
 
 export interface RecoveryLeftovers {
   /** A short summary, without a final period. */

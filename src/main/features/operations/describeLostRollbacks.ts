@@ -1,8 +1,8 @@
 // Removing a temporary placement constraint overwrites the previous version that Docker keeps. The result of the
 // update says so, and offers a permanent constraint, with which later updates need no temporary one.
 import { isDeepStrictEqual } from 'node:util'
-import { withPath, type Json } from '../../../shared/util/json.ts'
-import type { Advice } from '../../../shared/state/operation.ts'
+import { withPath, type Json } from '#shared/util/json.ts'
+import type { Advice } from '#shared/state/operation.ts'
 import type { PreflightResult } from '../preflight/index.ts'
 
 /** A restart changes no setting, so it leaves nothing to roll back. */

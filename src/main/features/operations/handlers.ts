@@ -1,12 +1,12 @@
 // API handlers that preview and run actions and report their progress. They do not check for read-only
 // connections, because the `Operations` class does that for every caller.
-import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import { auditEntryResources, type SearchedEntry } from '../../../shared/model/audit.ts'
-import { createActivityMatcher } from '../../../shared/state/activityText.ts'
-import type { Clusters } from '../../core/state/clusters.ts'
+import type { Caller, Handlers } from '#shared/contract/index.ts'
+import { auditEntryResources, type SearchedEntry } from '#shared/model/audit.ts'
+import { createActivityMatcher } from '#shared/state/activityText.ts'
+import type { Clusters } from '#core/state/clusters.ts'
 import type { Operations } from './operations.ts'
-import type { AuditLog } from '../../core/store/auditLog.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
+import type { AuditLog } from '#core/store/auditLog.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import type { ActionRegistry } from './actionRegistry.ts'
 import type { ActionGuard } from './actionGuard.ts'
 

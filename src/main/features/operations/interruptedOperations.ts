@@ -1,13 +1,13 @@
 // Reports operations that were interrupted because Swarmdeck crashed or quit. At the next start, they are
 // listed as stopped, with a description of their effect on the cluster, so that the user can resume or undo
 // them.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Clusters } from '../../core/state/clusters.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { readAppRecord } from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Clusters } from '#core/state/clusters.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { RULE_USER } from '../alerts/index.ts'
 import { describeInterruptedRecovery } from './describeInterruptedRecovery.ts'
 import type { Operations } from './operations.ts'

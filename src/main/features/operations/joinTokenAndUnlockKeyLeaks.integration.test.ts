@@ -1,20 +1,15 @@
 // Runs every swarm action against an engine that echoes its input. No output or file may contain a join token
 // or an unlock key.
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { action, type ActionInput } from '../../../shared/actions/index.ts'
-import { swarmSettings } from '../../../shared/model/swarm/swarm.ts'
+import { AppError } from '#shared/errors.ts'
+import { action, type ActionInput } from '#shared/actions/index.ts'
+import { swarmSettings } from '#shared/model/swarm/swarm.ts'
 import { settingsOf } from '../cluster/settings/swarmSettings.ts'
-import type { FakeSwarmOptions } from '../../../testing/engine/fakeSwarm.ts'
-import { nextUnlockKey, startingSpec, tokens, unlockKey } from '../../../testing/engine/swarmObjects.ts'
-import { fakeEncrypt } from '../../../testing/appFixture.ts'
-import {
-  respondWith,
-  context,
-  createLeakTestApp,
-  type LeakTestApp,
-} from '../../../testing/operations/leakTestApp.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import type { FakeSwarmOptions } from '#testing/engine/fakeSwarm.ts'
+import { nextUnlockKey, startingSpec, tokens, unlockKey } from '#testing/engine/swarmObjects.ts'
+import { fakeEncrypt } from '#testing/appFixture.ts'
+import { respondWith, context, createLeakTestApp, type LeakTestApp } from '#testing/operations/leakTestApp.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

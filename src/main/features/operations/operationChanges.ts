@@ -1,8 +1,8 @@
 // Streams the full list of operations, then each change to the list. If the consumer is slow, pending
 // changes are merged.
-import type { CoalescedSource } from '../../../shared/contract/index.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { watchChanges } from '../../core/jobs/watchChanges.ts'
+import type { CoalescedSource } from '#shared/contract/index.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { watchChanges } from '#core/jobs/watchChanges.ts'
 
 export interface OperationChange {
   readonly reset: boolean

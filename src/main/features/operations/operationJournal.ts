@@ -2,9 +2,9 @@
 // after a crash, it reports the remaining rows as interrupted operations.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { operation, withoutCommandOutput, type Operation } from '../../../shared/state/operation.ts'
-import { withStoreErrors, writeDurably } from '../../core/store/database.ts'
-import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
+import { operation, withoutCommandOutput, type Operation } from '#shared/state/operation.ts'
+import { withStoreErrors, writeDurably } from '#core/store/database.ts'
+import { hasInstanceExited, createInstanceId } from '#core/store/processInstance.ts'
 
 export interface UnfinishedOperation {
   readonly operation: Operation

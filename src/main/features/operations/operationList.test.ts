@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { action } from '../../../shared/actions/index.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { sampleOperation } from '../../../testing/shared/samples.ts'
+import { action } from '#shared/actions/index.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { sampleOperation } from '#testing/shared/samples.ts'
 import { OperationList } from './operationList.ts'
 
 it('removing a stack makes only the failed operations on it and its services obsolete', () => {

@@ -1,12 +1,12 @@
 // The in-memory list of running and recently finished operations.
 import { isDeepStrictEqual } from 'node:util'
-import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
 import type { OperationList as Listed } from './operationChanges.ts'
-import type { StepStatus } from '../../core/actions/acceptedAction.ts'
-import type { PollStatus } from '../../core/actions/progressPoller.ts'
+import type { StepStatus } from '#core/actions/acceptedAction.ts'
+import type { PollStatus } from '#core/actions/progressPoller.ts'
 import { isInStack, outdatesUndo, supersedes } from './supersede.ts'
-import { joinEvidence } from '../../../shared/state/operation.ts'
+import { joinEvidence } from '#shared/state/operation.ts'
 
 interface Entry {
   operation: Operation

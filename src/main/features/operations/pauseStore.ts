@@ -1,9 +1,9 @@
 // Records the containers that backups have paused, so that they can be unpaused after an outage or a crash.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import type { ContainerPause } from '../../core/actions/actionTools.ts'
-import { storedDocument, withStoreErrors, writeDurably } from '../../core/store/database.ts'
-import { createInstanceId, hasInstanceExited } from '../../core/store/processInstance.ts'
+import type { ContainerPause } from '#core/actions/actionTools.ts'
+import { storedDocument, withStoreErrors, writeDurably } from '#core/store/database.ts'
+import { createInstanceId, hasInstanceExited } from '#core/store/processInstance.ts'
 
 const storedPause = z.object({
   connectionId: z.string(),

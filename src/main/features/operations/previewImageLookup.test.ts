@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest'
-import { MemorySwarm } from '../../../testing/engine/memorySwarm.ts'
-import * as images from '../../core/images/resolveImage.ts'
+import { MemorySwarm } from '#testing/engine/memorySwarm.ts'
+import * as images from '#core/images/resolveImage.ts'
 import { createPreviewLookup } from './previewImageLookup.ts'
 
 it('soon asks the registry again for a refused image, but not for other images', async () => {

@@ -1,7 +1,7 @@
 // Looks up images for previews. A preview refreshes every few seconds, and Docker Hub counts each successful
 // lookup as a pull, so the results are cached.
-import type { ActionContext } from '../../core/actions/defineAction.ts'
-import { lookUpImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { lookUpImage, type ResolvedImage } from '#core/images/resolveImage.ts'
 
 const TIMEOUT_MS = 5000
 const FOUND_TTL_MS = 10 * 60_000

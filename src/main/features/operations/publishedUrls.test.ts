@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
+import { sampleNode, sampleService, sampleState } from '#testing/state/samples.ts'
 import { listPublishedUrls } from './publishedUrls.ts'
 
 const port = (published: number) => ({ published, target: 80, protocol: 'tcp', mode: 'ingress' }) as const

@@ -1,11 +1,11 @@
 // Lists the URLs at which the deployed services can be reached.
-import type { Action } from '../../../shared/actions/index.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { publishedPortUrl } from '../../../shared/network/publishedPortUrl.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
-import { isDatabasePort } from '../../../shared/databases/databasePorts.ts'
-import { findRouteUrls } from '../../core/state/findRouteUrls.ts'
+import type { Action } from '#shared/actions/index.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { publishedPortUrl } from '#shared/network/publishedPortUrl.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { findNodesWithoutMesh } from '#core/state/health/routingMesh.ts'
+import { isDatabasePort } from '#shared/databases/databasePorts.ts'
+import { findRouteUrls } from '#core/state/findRouteUrls.ts'
 
 const DEPLOY_ACTIONS: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
   'service.create',

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest'
-import { openMemoryDatabase } from '../../core/store/database.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
 import { createPinStore } from '../storage/index.ts'
 import { removeTemporaryConstraints } from './removeTemporaryConstraints.ts'
 

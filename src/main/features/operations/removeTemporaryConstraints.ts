@@ -1,11 +1,11 @@
 // Swarmdeck adds a temporary placement constraint (a "pin") to keep a restarting service on the node with its
 // data. A crash, a cancellation or a failed start can leave that constraint behind. This module removes it
 // once the service is running again.
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { Log } from '../../core/deps.ts'
-import type { Clusters } from '../../core/state/clusters.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Log } from '#core/deps.ts'
+import type { Clusters } from '#core/state/clusters.ts'
 import { checkPin, removePin, removePinCommand, type PinStore } from '../storage/index.ts'
-import type { Pin, PinJournal } from '../../core/actions/actionTools.ts'
+import type { Pin, PinJournal } from '#core/actions/actionTools.ts'
 
 const POLL_INTERVAL_MS = 3000
 const REQUEST_TIMEOUT_MS = 30_000

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { openStore, type Store } from '../../core/store/store.ts'
+import { openStore, type Store } from '#core/store/store.ts'
 import { createReplicaChangeStore } from './replicaChangeStore.ts'
 
 const web = { id: 's1', name: 'web', from: 1, to: 2 }

@@ -3,8 +3,8 @@
 // services to 0.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { withStoreErrors } from '../../core/store/database.ts'
-import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
+import { withStoreErrors } from '#core/store/database.ts'
+import { hasInstanceExited, createInstanceId } from '#core/store/processInstance.ts'
 
 export interface ReplicaChange {
   readonly id: string

@@ -1,14 +1,9 @@
 // Tests every way to set a secret's value. The value must not appear in any response, operation, audit entry,
 // log line or file. One fake engine accepts the value, and another echoes it in an error message.
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { fakeEncrypt } from '../../../testing/appFixture.ts'
-import {
-  respondWith,
-  context,
-  createLeakTestApp,
-  type LeakTestApp,
-} from '../../../testing/operations/leakTestApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { fakeEncrypt } from '#testing/appFixture.ts'
+import { respondWith, context, createLeakTestApp, type LeakTestApp } from '#testing/operations/leakTestApp.ts'
 
 const value = 'correct-horse "battery"\nstaple'
 const repeated = [value, Buffer.from(value).toString('base64'), Buffer.from(value).toString('hex')]

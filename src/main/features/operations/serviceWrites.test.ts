@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleState } from '../../../testing/state/samples.ts'
-import { stub } from '../../../testing/stub.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleState } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
 import { updateServiceSpec } from '../services/index.ts'
 import { ServiceWrites } from './serviceWrites.ts'
 

@@ -2,22 +2,22 @@
 // the action did not propose, keeps services on the nodes that have their data, chooses their registry
 // credentials and RabbitMQ's host name, and records the requested specs.
 import { isDeepStrictEqual } from 'node:util'
-import { withBrokerHostname } from '../../../shared/databases/rabbitMq.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { PinJournal } from '../../core/actions/actionTools.ts'
-import type { ActionContext } from '../../core/actions/defineAction.ts'
-import type { PreflightPass, Proposal } from '../../core/actions/proposal.ts'
-import { trackRequestedSpec } from '../../core/actions/requestedSpec.ts'
-import { recordOf, textOf } from '../../../shared/util/json.ts'
-import type { Engine, EngineRequest, RequestedSpec } from '../../core/docker/engine.ts'
-import { updateService } from '../../core/docker/api/services.ts'
+import { withBrokerHostname } from '#shared/databases/rabbitMq.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { PinJournal } from '#core/actions/actionTools.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import type { PreflightPass, Proposal } from '#core/actions/proposal.ts'
+import { trackRequestedSpec } from '#core/actions/requestedSpec.ts'
+import { recordOf, textOf } from '#shared/util/json.ts'
+import type { Engine, EngineRequest, RequestedSpec } from '#core/docker/engine.ts'
+import { updateService } from '#core/docker/api/services.ts'
 import {
   rawSpec,
   readService,
   replicasOf,
   type RawService,
   type RawSpec,
-} from '../../core/state/read/rawService.ts'
+} from '#core/state/read/rawService.ts'
 import { assertCanRestart, getStorageFingerprint, type PreflightResult } from '../preflight/index.ts'
 import { isPreviousTaskConstraint, toNewService, toSpecChange } from '../services/index.ts'
 import { constraintsOf, createUpdatePin, pinService } from '../storage/index.ts'
@@ -27,7 +27,7 @@ import {
   readStoppedLocation,
   withoutStoppedLabels,
   withStoppedLocation,
-} from '../../core/state/read/stoppedSpec.ts'
+} from '#core/state/read/stoppedSpec.ts'
 import { UNUSED_ENGINE } from './actionRegistry.ts'
 import { UpdateCredentials, type CredentialTools } from './updateCredentials.ts'
 

@@ -1,6 +1,6 @@
 // Decides what a later operation means for an earlier one on the same object.
-import { isRollout } from '../../../shared/actions/index.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
+import { isRollout } from '#shared/actions/index.ts'
+import type { Operation } from '#shared/state/operation.ts'
 
 /** Some targets, such as stacks, have no ID. */
 export const hasSameTarget = (a: Operation, b: Operation): boolean =>

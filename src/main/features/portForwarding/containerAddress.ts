@@ -1,11 +1,11 @@
 // Finds the address at which a node can reach one of its containers. Overlay addresses are not reachable from
 // the host, but Docker gives containers on an overlay a second address on docker_gwbridge.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
-import { inspectContainer } from '../../core/docker/api/containers.ts'
-import { inspectNetworkById } from '../../core/docker/api/networks.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { parseRecord, text } from '#core/docker/fieldSchemas.ts'
+import { inspectContainer } from '#core/docker/api/containers.ts'
+import { inspectNetworkById } from '#core/docker/api/networks.ts'
 
 const containerSchema = z.object({
   Id: text,

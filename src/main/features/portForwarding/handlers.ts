@@ -1,4 +1,4 @@
-import type { Handlers } from '../../../shared/contract/index.ts'
+import type { Handlers } from '#shared/contract/index.ts'
 import type { PortForwards } from './portForwards.ts'
 
 export function forwardsHandlers(forwards: PortForwards): Handlers['forwards'] {

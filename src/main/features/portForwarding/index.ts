@@ -1,6 +1,6 @@
 // Port forwarding to tasks.
-import { serviceOfTask } from '../../../shared/access/stackScope.ts'
-import type { Core } from '../../core/core.ts'
+import { serviceOfTask } from '#shared/access/stackScope.ts'
+import type { Core } from '#core/core.ts'
 import { PortForwards } from './portForwards.ts'
 import { forwardsHandlers } from './handlers.ts'
 

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import { expect, test } from 'vitest'
-import { testApp } from '../../../testing/appFixture.ts'
+import { testApp } from '#testing/appFixture.ts'
 import { listenOnPreferredPort } from './portForwards.ts'
 
 test('a forwarded port is listed and audited, and closes when the connection becomes read-only', async () => {

@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { HostPathInfo } from '../../../shared/storage/classifyMount.ts'
-import { sampleService } from '../../../testing/state/samples.ts'
-import { noDataFacts, type DataMove } from '../../core/state/health/dataFacts.ts'
-import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { HostPathInfo } from '#shared/storage/classifyMount.ts'
+import { sampleService } from '#testing/state/samples.ts'
+import { noDataFacts, type DataMove } from '#core/state/health/dataFacts.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 import { assessData, getStorageFingerprint, mayAffectData } from './assessDataLocation.ts'
 import type { LastLocation } from '../storage/index.ts'
-import type { SpecChange } from '../../core/actions/proposal.ts'
-import { byId, nodeOf } from '../../../testing/services/swarmFixtures.ts'
+import type { SpecChange } from '#core/actions/proposal.ts'
+import { byId, nodeOf } from '#testing/services/swarmFixtures.ts'
 
 const local = (name: string, more: object = {}) => ({
   Type: 'volume',

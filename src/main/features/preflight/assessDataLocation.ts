@@ -1,14 +1,14 @@
 // Locates each service's data and checks whether a spec change would separate the service from its data.
-import { compileConstraint, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
-import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { SpecChange } from '../../core/actions/proposal.ts'
-import { currentNodeId, type DataMove } from '../../core/state/health/dataFacts.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { Mounts } from '../../core/state/records/mountsRecord.ts'
+import { compileConstraint, meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import type { DataRisk } from '#shared/model/data/dataRisk.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { SpecChange } from '#core/actions/proposal.ts'
+import { currentNodeId, type DataMove } from '#core/state/health/dataFacts.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import type { Mounts } from '#core/state/records/mountsRecord.ts'
 import {
   locateData,
   maxTasksPerNode,
@@ -19,7 +19,7 @@ import {
   type DataLocation,
   type MountedTask,
 } from '../services/index.ts'
-import { readStoppedLocation } from '../../core/state/read/stoppedSpec.ts'
+import { readStoppedLocation } from '#core/state/read/stoppedSpec.ts'
 import type { LastLocation } from '../storage/index.ts'
 import type { PreflightContext } from './check.ts'
 import {

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
-import { stub } from '../../../testing/stub.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode, sampleService, sampleState } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
 import { assessNodeChange } from './assessNodeChange.ts'
 
 test.each([

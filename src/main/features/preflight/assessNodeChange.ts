@@ -1,8 +1,8 @@
 // Finds the services that a change to a node affects, and checks whether they would leave their data behind.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { writtenLocalData, type Service } from '../../../shared/model/swarm/service.ts'
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import type { Proposal } from '../../core/actions/proposal.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { writtenLocalData, type Service } from '#shared/model/swarm/service.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import type { Proposal } from '#core/actions/proposal.ts'
 import { readMountedTasks, readServices, toSpecChange } from '../services/index.ts'
 import { assessData, createAssessmentDeps } from './assessDataLocation.ts'
 import type { PreflightContext } from './check.ts'

@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { findServiceExposures, toExposedService } from '../../../shared/state/serviceExposure.ts'
-import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { findServiceExposures, toExposedService } from '#shared/state/serviceExposure.ts'
+import { checkProposal } from '#testing/actions/preflightFixture.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode, sampleState } from '#testing/state/samples.ts'
 
 const mount = (Source: string, Target: string) => ({ Type: 'volume', Source, Target })
 const backups = mount('dumps', '/backups')

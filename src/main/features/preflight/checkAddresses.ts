@@ -1,7 +1,7 @@
 // Checks that the overlay networks have an address for every task.
-import { describeFullNetwork, isAttached } from '../../../shared/network/fullNetworks.ts'
-import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { describeFullNetwork, isAttached } from '#shared/network/fullNetworks.ts'
+import { eligibleNodes } from '#shared/swarm/constraintMatch.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
 import { warning, type Check } from './check.ts'
 
 export const checkAddresses: Check = (services, { state, removedIds, newNetworks = [] }) => {

@@ -1,12 +1,12 @@
 import { buffer } from 'node:stream/consumers'
 import { pack } from 'tar-stream'
 import { expect, it, onTestFinished } from 'vitest'
-import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode, sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
-import { stub } from '../../../testing/stub.ts'
-import type { Proposal } from '../../core/actions/proposal.ts'
-import type { Host } from '../../core/hosts/host.ts'
+import { checkProposal } from '#testing/actions/preflightFixture.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode, sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
+import type { Proposal } from '#core/actions/proposal.ts'
+import type { Host } from '#core/hosts/host.ts'
 
 const CREATED_SECONDS = 1000
 const node = sampleNode({ id: 'n1' })

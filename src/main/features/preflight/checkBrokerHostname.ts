@@ -1,4 +1,4 @@
-import { hasQueueVolume, hostnameOf, toDefaultHostname } from '../../../shared/databases/rabbitMq.ts'
+import { hasQueueVolume, hostnameOf, toDefaultHostname } from '#shared/databases/rabbitMq.ts'
 import { replicaCount } from '../services/index.ts'
 import { forEachService, warning } from './check.ts'
 import { stopsTasks } from './checkDatabases.ts'

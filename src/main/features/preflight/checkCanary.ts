@@ -1,9 +1,9 @@
 // Refuses a change to an app's tasks that the promotion of its canary would undo.
-import { readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { orNull } from '../../core/docker/notFound.ts'
-import { readService } from '../../core/state/read/rawService.ts'
+import { readCanaryRecord } from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { orNull } from '#core/docker/notFound.ts'
+import { readService } from '#core/state/read/rawService.ts'
 import { serviceFields } from '../services/index.ts'
 import { forEachService } from './check.ts'
 

@@ -1,18 +1,18 @@
 // Protects the files that a task has written to its container: anywhere in an app, at a path that gets a mount, and
 // where Compose mounts a folder.
 import { posix } from 'node:path'
-import { isApp } from '../../../shared/apps/appStateLabels.ts'
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
-import { withoutLogSuffix } from '../../../shared/databases/databaseFiles.ts'
-import { listMarked } from '../../../shared/storage/classifyMount.ts'
-import { DATA_FOLDERS_CHOICE } from '../../../shared/storage/dataFolders.ts'
-import { cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { isSpecChange, type ProjectService, type ProposedService } from '../../core/actions/proposal.ts'
-import { imageOf } from '../../core/compose/convert/updateSpec.ts'
+import { isApp } from '#shared/apps/appStateLabels.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
+import { withoutLogSuffix } from '#shared/databases/databaseFiles.ts'
+import { listMarked } from '#shared/storage/classifyMount.ts'
+import { DATA_FOLDERS_CHOICE } from '#shared/storage/dataFolders.ts'
+import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { isSpecChange, type ProjectService, type ProposedService } from '#core/actions/proposal.ts'
+import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import {
   findEligibleNodes,
   mountsOf,

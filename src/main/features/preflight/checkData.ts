@@ -1,8 +1,8 @@
 // Checks that a service keeps access to its data.
-import { BASE_IMAGE_LABEL } from '../../../shared/databases/baseImage.ts'
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
-import { cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'
-import { formatList } from '../../core/actions/previewText.ts'
+import { BASE_IMAGE_LABEL } from '#shared/databases/baseImage.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
+import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { mountsOf, summarizeSpec } from '../services/index.ts'
 import { asDataLoss, forEachService, warning, type Check } from './check.ts'
 import { findSwappedMounts, isDisposable, mountAt } from './dataRisk.ts'

@@ -1,12 +1,12 @@
 // A database image sets its passwords only on an empty data folder. A changed variable therefore reaches only the
 // project's other services, which then cannot log in.
-import { serverArgs, variableValue } from '../../../shared/databases/databaseCommand.ts'
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { SpecChange } from '../../core/actions/proposal.ts'
-import { listRejectedUsers, portVariables } from '../../core/containers/databaseLogin.ts'
+import { serverArgs, variableValue } from '#shared/databases/databaseCommand.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { SpecChange } from '#core/actions/proposal.ts'
+import { listRejectedUsers, portVariables } from '#core/containers/databaseLogin.ts'
 import { forEachService, warning, type Check, type Facts, type PreflightProblem } from './check.ts'
 
 const TIMEOUT_MS = 15_000

@@ -1,16 +1,16 @@
 // Checks for changes that would erase or corrupt a database, or start a version that cannot read its data.
-import { runsServer } from '../../../shared/databases/databaseCommand.ts'
-import { baseImageOf, databaseStorage, hasKnownLayout } from '../../../shared/databases/databaseStorage.ts'
-import type { AppError } from '../../../shared/errors.ts'
-import type { DatabaseStorage } from '../../../shared/model/data/databaseStorage.ts'
-import { localData } from '../../../shared/model/swarm/service.ts'
-import { readMounts } from '../../../shared/services/serviceSettings.ts'
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { withoutDigest } from '../../../shared/text/strings.ts'
-import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { isSpecChange, type ProposedService } from '../../core/actions/proposal.ts'
-import { imageOf, rawSpec } from '../../core/state/read/rawService.ts'
+import { runsServer } from '#shared/databases/databaseCommand.ts'
+import { baseImageOf, databaseStorage, hasKnownLayout } from '#shared/databases/databaseStorage.ts'
+import type { AppError } from '#shared/errors.ts'
+import type { DatabaseStorage } from '#shared/model/data/databaseStorage.ts'
+import { localData } from '#shared/model/swarm/service.ts'
+import { readMounts } from '#shared/services/serviceSettings.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { isSpecChange, type ProposedService } from '#core/actions/proposal.ts'
+import { imageOf, rawSpec } from '#core/state/read/rawService.ts'
 import {
   checkFloatingDatabase,
   checkManagedVersion,

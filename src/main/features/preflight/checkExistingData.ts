@@ -1,9 +1,9 @@
 // Checks that a service that gets a local volume can start on a node that already has the volume.
-import { listFolderVersions } from '../../../shared/compose/folderVolumes.ts'
-import { classifyMount, hostPathOf } from '../../../shared/storage/classifyMount.ts'
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { toMountFacts } from '../../core/state/records/mountsRecord.ts'
+import { listFolderVersions } from '#shared/compose/folderVolumes.ts'
+import { classifyMount, hostPathOf } from '#shared/storage/classifyMount.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { toMountFacts } from '#core/state/records/mountsRecord.ts'
 import { findEligibleNodes, mountsOf, replicaCount } from '../services/index.ts'
 import { asDataLoss, warning, type Check, type PreflightProblem } from './check.ts'
 

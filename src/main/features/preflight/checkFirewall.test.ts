@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode, sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
+import { checkProposal } from '#testing/actions/preflightFixture.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { bodiesByPath, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode, sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
 
 const recorded = (name: string) =>
   readFileSync(join(import.meta.dirname, '../../../testing/data/firewalls', `${name}.txt`), 'utf8')

@@ -1,12 +1,12 @@
 // Docker forwards a published port past the node's firewall, with two exceptions: the relay listens on the node itself,
 // and connections are not forwarded within docker_gwbridge, which all tasks share.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { isLoopbackAddress } from '../../../shared/network/portRelay.ts'
-import { getPath, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { inspectNetworkById } from '../../core/docker/api/networks.ts'
-import { orNull } from '../../core/docker/notFound.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { isLoopbackAddress } from '#shared/network/portRelay.ts'
+import { getPath, listOf, recordOf, textOf } from '#shared/util/json.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { inspectNetworkById } from '#core/docker/api/networks.ts'
+import { orNull } from '#core/docker/notFound.ts'
 import { buildPortRule, readRules, toTrafficLabel, type Traffic } from '../firewall/index.ts'
 import {
   findEligibleNodes,

@@ -1,11 +1,11 @@
 import { buffer } from 'node:stream/consumers'
 import { pack } from 'tar-stream'
 import { expect, it, onTestFinished } from 'vitest'
-import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
-import { errorResponse, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
-import { stub } from '../../../testing/stub.ts'
-import type { Host } from '../../core/hosts/host.ts'
+import { checkProposal } from '#testing/actions/preflightFixture.ts'
+import { errorResponse, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode, sampleState } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
+import type { Host } from '#core/hosts/host.ts'
 
 const www = { Type: 'volume', Source: 'www', Target: '/www' }
 const uploads = { Type: 'volume', Source: 'uploads', Target: '/www/uploads' }

@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode } from '../../../testing/shared/samples.ts'
-import { sampleState } from '../../../testing/state/samples.ts'
-import { hostWithDisk } from '../../../testing/storage/hostPathFixture.ts'
+import { checkProposal } from '#testing/actions/preflightFixture.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode } from '#testing/shared/samples.ts'
+import { sampleState } from '#testing/state/samples.ts'
+import { hostWithDisk } from '#testing/storage/hostPathFixture.ts'
 
 const specOf = (...paths: string[]) => ({
   Mode: { Replicated: { Replicas: 1 } },

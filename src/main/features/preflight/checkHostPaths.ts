@@ -1,10 +1,10 @@
 // Refuses an update that mounts a host path that no eligible node has, because the new tasks could not start.
-import { isDesktopNode } from '../../../shared/swarm/capabilities.ts'
-import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
+import { isDesktopNode } from '#shared/swarm/capabilities.ts'
+import { isStoppedSpec } from '#core/state/read/stoppedSpec.ts'
 import { findEligibleNodes, mountsOf, planHostFolders, replicaCount } from '../services/index.ts'
-import type { ProposedService } from '../../core/actions/proposal.ts'
+import type { ProposedService } from '#core/actions/proposal.ts'
 import type { Check, Facts, PreflightProblem } from './check.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 
 export const checkHostPaths: Check = async (services, facts) =>
   (await Promise.all(services.map((each) => checkService(each, facts)))).flat()

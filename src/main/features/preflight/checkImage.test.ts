@@ -1,12 +1,12 @@
 // A service runs on n1 of two nodes while its registry fails.
 import { expect, it, onTestFinished } from 'vitest'
-import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
-import { errorResponse, fakeEngine, type FakeHandler } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode } from '../../../testing/shared/samples.ts'
-import { sampleState, sampleTask } from '../../../testing/state/samples.ts'
-import type { ProposedService } from '../../core/actions/proposal.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { lookUpImage } from '../../core/images/resolveImage.ts'
+import { checkProposal } from '#testing/actions/preflightFixture.ts'
+import { errorResponse, fakeEngine, type FakeHandler } from '#testing/engine/fakeEngine.ts'
+import { sampleNode } from '#testing/shared/samples.ts'
+import { sampleState, sampleTask } from '#testing/state/samples.ts'
+import type { ProposedService } from '#core/actions/proposal.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { lookUpImage } from '#core/images/resolveImage.ts'
 
 const RUNNING = `web:1@sha256:${'a'.repeat(64)}`
 const OTHER = `web:0@sha256:${'b'.repeat(64)}`

@@ -1,13 +1,13 @@
 // Refuses a new image without its migration, and a migration that a rule or a service's rollback would run.
-import { listAwaitedJobs } from '../../../shared/compose/startOrder.ts'
-import { BEFORE_LABEL, isRunOnce, type Service } from '../../../shared/model/swarm/service.ts'
-import { withoutDigest } from '../../../shared/text/strings.ts'
-import type { ProposedService } from '../../core/actions/proposal.ts'
-import { imageOf } from '../../core/compose/convert/updateSpec.ts'
-import { parseImage } from '../../core/docker/imageReference.ts'
+import { listAwaitedJobs } from '#shared/compose/startOrder.ts'
+import { BEFORE_LABEL, isRunOnce, type Service } from '#shared/model/swarm/service.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
+import type { ProposedService } from '#core/actions/proposal.ts'
+import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { parseImage } from '#core/docker/imageReference.ts'
 import { replicaCount } from '../services/index.ts'
 import { type Facts, warning, type Check, type PreflightProblem } from './check.ts'
-import { readTasks } from '../../core/actions/readTasks.ts'
+import { readTasks } from '#core/actions/readTasks.ts'
 
 const refuse = (name: string, message: string, hint: string): PreflightProblem[] => [
   {

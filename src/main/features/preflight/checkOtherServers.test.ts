@@ -1,8 +1,8 @@
 import { beforeEach, expect, it, vi } from 'vitest'
-import { bindOptions } from '../../../shared/storage/hostPaths.ts'
-import { SERVICE_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
-import { MemorySwarm, specOf, volume, type ServiceOptions } from '../../../testing/engine/memorySwarm.ts'
-import type { Proposal } from '../../core/actions/proposal.ts'
+import { bindOptions } from '#shared/storage/hostPaths.ts'
+import { SERVICE_ID_LABEL } from '#shared/util/dockerLabels.ts'
+import { MemorySwarm, specOf, volume, type ServiceOptions } from '#testing/engine/memorySwarm.ts'
+import type { Proposal } from '#core/actions/proposal.ts'
 import { toNewService, toSpecChange } from '../services/index.ts'
 import { createPreflightContext, findReplacedServers, runPreflight, type PreflightContext } from './index.ts'
 

@@ -1,9 +1,9 @@
 // Checks that a database server does not start on the data of another service or container.
-import { AppError } from '../../../shared/errors.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import type { ProposedService } from '../../core/actions/proposal.ts'
-import { readOneOffs } from '../../core/containers/readOneOffs.ts'
-import type { Engine } from '../../core/docker/engine.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import type { ProposedService } from '#core/actions/proposal.ts'
+import { readOneOffs } from '#core/containers/readOneOffs.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import {
   findEligibleNodes,
   nodeNames,

@@ -1,5 +1,5 @@
-import { essentialLocalData } from '../../../shared/model/swarm/service.ts'
-import { isPinned } from '../../../shared/swarm/dataPin.ts'
+import { essentialLocalData } from '#shared/model/swarm/service.ts'
+import { isPinned } from '#shared/swarm/dataPin.ts'
 import { summarizeSpec } from '../services/index.ts'
 import { forEachService, warning } from './check.ts'
 

@@ -1,11 +1,11 @@
 // Checks that the nodes can run a service's tasks as specified.
-import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { findStartFirstObstacles } from '../../../shared/swarm/placement.ts'
-import { formatDuration } from '../../../shared/text/units.ts'
-import { withPath } from '../../../shared/util/json.ts'
-import { withoutDigest } from '../../../shared/text/strings.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { ProposedService } from '../../core/actions/proposal.ts'
+import { ignoresStartInterval, type SwarmNode } from '#shared/model/swarm/node.ts'
+import { findStartFirstObstacles } from '#shared/swarm/placement.ts'
+import { formatDuration } from '#shared/text/units.ts'
+import { withPath } from '#shared/util/json.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { ProposedService } from '#core/actions/proposal.ts'
 import {
   findEligibleNodes,
   findUnschedulable,
@@ -14,10 +14,10 @@ import {
   summarizeSpec,
   toPlaceable,
 } from '../services/index.ts'
-import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
+import { isStoppedSpec } from '#core/state/read/stoppedSpec.ts'
 import { forEachService, staysInPlace, warning } from './check.ts'
-import { comparePlatforms } from '../../../shared/swarm/platforms.ts'
-import { listNodes } from '../../core/state/read/nodes.ts'
+import { comparePlatforms } from '#shared/swarm/platforms.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
 
 export const checkPlacement = forEachService(async (service, facts) => {
   const { name, after, restarts } = service

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { sampleNode } from '../../../testing/shared/samples.ts'
+import { sampleNode } from '#testing/shared/samples.ts'
 import type { PortBinding } from './check.ts'
 import { findPortsInUse } from './checkPortHolders.ts'
 

@@ -1,11 +1,11 @@
 // Checks whether a container on a node already uses a port that a service publishes, which Swarm does not check.
 // In host mode, the task would fail on that node. In ingress mode, the service would take the container's traffic.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { waitAtMost, withTimeout } from '../../../shared/util/withTimeout.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { waitAtMost, withTimeout } from '#shared/util/withTimeout.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import { findEligibleNodes, publishedPorts, type PublishedPort } from '../services/index.ts'
 import { listNodeContainers } from '../storage/index.ts'
 import type { Check, Facts, PortBinding, PortHolders } from './check.ts'

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import type { Json } from '../../../shared/util/json.ts'
-import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
-import { sampleNode } from '../../../testing/shared/samples.ts'
-import { sampleService, sampleState } from '../../../testing/state/samples.ts'
+import type { Json } from '#shared/util/json.ts'
+import { checkProposal } from '#testing/actions/preflightFixture.ts'
+import { sampleNode } from '#testing/shared/samples.ts'
+import { sampleService, sampleState } from '#testing/state/samples.ts'
 
 const nodes = ['one', 'two'].map((id) => sampleNode({ id, hostname: id }))
 const relay = (address: string) => ({ Labels: { 'swarmdeck.relay.ports': `${address}:80:web:80` } })

@@ -1,19 +1,15 @@
 // Checks the ports that a service publishes.
-import { nonDatabasePorts } from '../../../shared/databases/databasePorts.ts'
-import {
-  findServiceExposures,
-  listExposedTargets,
-  toExposedService,
-} from '../../../shared/state/serviceExposure.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { formatListener, readRelayedPorts } from '../../../shared/network/portRelay.ts'
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
-import { isDesktopNode } from '../../../shared/swarm/capabilities.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { stripStackPrefix } from '../../core/compose/export/stackFileKeys.ts'
-import { findNodesWithoutMesh, meshCause, meshRemedy } from '../../core/state/health/routingMesh.ts'
+import { nonDatabasePorts } from '#shared/databases/databasePorts.ts'
+import { findServiceExposures, listExposedTargets, toExposedService } from '#shared/state/serviceExposure.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { formatListener, readRelayedPorts } from '#shared/network/portRelay.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import { isDesktopNode } from '#shared/swarm/capabilities.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { stripStackPrefix } from '#core/compose/export/stackFileKeys.ts'
+import { findNodesWithoutMesh, meshCause, meshRemedy } from '#core/state/health/routingMesh.ts'
 import {
   findEligibleNodes,
   findPortConflicts,

@@ -1,17 +1,17 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { startDemoEngine, type DemoEngine } from '../../../demo/engine.ts'
 import { markNodeDown } from '../../../demo/swarm/nodes.ts'
-import type { StackSourceInput } from '../../../shared/model/swarm/stack.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { eventually } from '../../../testing/lab/eventually.ts'
+import type { StackSourceInput } from '#shared/model/swarm/stack.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   persistVolumes,
   removeStackKeepingVolumes,
   startHazardSwarm,
   type HazardSwarm,
-} from '../../../testing/stacks/hazardSwarm.ts'
-import { createProjectFolder } from '../../../testing/stacks/projectFolder.ts'
-import { clientOf, runToSuccess } from '../../../testing/storage/volumeMigrationFixture.ts'
+} from '#testing/stacks/hazardSwarm.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 beforeAll(startFastClock)

@@ -1,5 +1,5 @@
 // Volumes outlast their stack, so a new service is compared with the removed service whose place it takes.
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
 import { mountsOf, nodeNames } from '../services/index.ts'
 import { asDataLoss, warning, type Check, type PreflightProblem } from './check.ts'
 import { describeIgnoredVariables } from './checkDatabasePassword.ts'

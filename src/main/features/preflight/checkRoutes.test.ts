@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import type { Json } from '../../../shared/util/json.ts'
-import { sampleNetwork } from '../../../testing/shared/samples.ts'
-import { sampleState } from '../../../testing/state/samples.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import type { Json } from '#shared/util/json.ts'
+import { sampleNetwork } from '#testing/shared/samples.ts'
+import { sampleState } from '#testing/state/samples.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
 import { findRouteFindings } from './checkRoutes.ts'
 
 type Labels = Record<string, string | undefined>

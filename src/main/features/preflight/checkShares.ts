@@ -1,12 +1,12 @@
 // Checks changes to services that mount NFS or CIFS volumes.
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { locationOf, readUnfinishedMoves, toShareMove } from '../../../shared/storage/shareLocation.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { ProposedService } from '../../core/actions/proposal.ts'
-import { listStaleVolumes } from '../../core/state/health/shareFindings.ts'
-import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
-import { listShareLocations, toMountFacts } from '../../core/state/records/mountsRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { locationOf, readUnfinishedMoves, toShareMove } from '#shared/storage/shareLocation.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { ProposedService } from '#core/actions/proposal.ts'
+import { listStaleVolumes } from '#core/state/health/shareFindings.ts'
+import { isStoppedSpec } from '#core/state/read/stoppedSpec.ts'
+import { listShareLocations, toMountFacts } from '#core/state/records/mountsRecord.ts'
 import { mountsOf, replicaCount, summarizeSpec } from '../services/index.ts'
 import {
   asDataLoss,
@@ -16,9 +16,9 @@ import {
   type Check,
   type PreflightProblem,
 } from './check.ts'
-import { eligibleNodes, mayRunWhenStarted } from '../../../shared/swarm/constraintMatch.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { isImageConstraint } from '../../../shared/swarm/imageConstraint.ts'
+import { eligibleNodes, mayRunWhenStarted } from '#shared/swarm/constraintMatch.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { isImageConstraint } from '#shared/swarm/imageConstraint.ts'
 
 type ShareUser = Pick<ProposedService, 'name' | 'before' | 'after' | 'replacedVolumes'>
 

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
+import { checkProposal } from '#testing/actions/preflightFixture.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode, sampleState } from '#testing/state/samples.ts'
 
 const volume = { Type: 'volume', Source: 'shop_www', Target: '/www' }
 const folder = { ...volume, VolumeOptions: { Labels: { 'swarmdeck.folder': 'www' } } }

@@ -1,8 +1,8 @@
 // Under Compose, all containers see the same mounted folder. In a swarm, each node would have its own volume.
-import { folderLabel, listFolderVersions } from '../../../shared/compose/folderVolumes.ts'
-import { listMounts } from '../../../shared/services/serviceSettings.ts'
-import { classifyMount } from '../../../shared/storage/classifyMount.ts'
-import { toMountFacts } from '../../core/state/records/mountsRecord.ts'
+import { folderLabel, listFolderVersions } from '#shared/compose/folderVolumes.ts'
+import { listMounts } from '#shared/services/serviceSettings.ts'
+import { classifyMount } from '#shared/storage/classifyMount.ts'
+import { toMountFacts } from '#core/state/records/mountsRecord.ts'
 import { findEligibleNodes, mountsOf, replicaCount } from '../services/index.ts'
 import { asDataLoss, staysInPlace, warning, type Check } from './check.ts'
 

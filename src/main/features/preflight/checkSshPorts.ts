@@ -1,11 +1,11 @@
 // Refuses to publish a node's SSH port through the routing mesh, which redirects the port on every node even if
 // sshd listens on it. Another program's port causes a warning. In host mode, the task only fails to bind the port.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { byName } from '../../../shared/text/naturalSort.ts'
-import { waitAtMost, withTimeout } from '../../../shared/util/withTimeout.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { ProposedService } from '../../core/actions/proposal.ts'
-import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import { waitAtMost, withTimeout } from '#shared/util/withTimeout.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { ProposedService } from '#core/actions/proposal.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import { listPublishedPorts, publishedPorts, type PublishedPort } from '../services/index.ts'
 import { warning, type Facts, type PreflightProblem } from './check.ts'
 import { findHostPrograms, type HostProgramContext } from './findHostPrograms.ts'

@@ -1,11 +1,11 @@
 // Checks for changes that would start a stopped stack. A user may do that, but a rule may not.
-import { type StackResource } from '../../../shared/access/stackScope.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { findStoppedStacks, isCoveredByStop, isStopped } from '../../../shared/model/swarm/stoppedService.ts'
-import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
+import { type StackResource } from '#shared/access/stackScope.ts'
+import { AppError } from '#shared/errors.ts'
+import { findStoppedStacks, isCoveredByStop, isStopped } from '#shared/model/swarm/stoppedService.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { isStoppedSpec } from '#core/state/read/stoppedSpec.ts'
 import { warning, type Check } from './check.ts'
 
 const stackStoppedError = (stack: string): AppError =>

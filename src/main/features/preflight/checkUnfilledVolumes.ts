@@ -1,5 +1,5 @@
 // Docker creates a missing volume empty, so a service would run without the files of its mounted folder.
-import { formatList } from '../../core/actions/previewText.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { warning, type Check } from './check.ts'
 
 export const checkUnfilledVolumes: Check = (services) =>

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
-import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
+import { checkProposal } from '#testing/actions/preflightFixture.ts'
+import { sampleNode, sampleState } from '#testing/state/samples.ts'
 import { toNewService } from '../services/index.ts'
 
 it.each([

@@ -1,7 +1,7 @@
 // A relative bind mount in a stack file becomes a path of the computer that deploys it, such as C:\shop\html.
-import { hostPathOf } from '../../../shared/storage/classifyMount.ts'
-import { isDesktopNode } from '../../../shared/swarm/capabilities.ts'
-import { toMountFacts } from '../../core/state/records/mountsRecord.ts'
+import { hostPathOf } from '#shared/storage/classifyMount.ts'
+import { isDesktopNode } from '#shared/swarm/capabilities.ts'
+import { toMountFacts } from '#core/state/records/mountsRecord.ts'
 import { findEligibleNodes, mountsOf, replicaCount } from '../services/index.ts'
 import { forEachService, warning } from './check.ts'
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { sampleNode } from '../../../testing/state/samples.ts'
-import { stub } from '../../../testing/stub.ts'
+import { sampleNode } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
 import { findNodeMoveRisk } from './dataRisk.ts'
 
 it.each([

@@ -1,16 +1,16 @@
 // Decides whether a change would separate a service from its data. `assessDataLocation.ts` gathers the inputs.
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
-import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { classifyMount } from '../../../shared/storage/classifyMount.ts'
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
-import { cleanPath } from '../../../shared/storage/hostPaths.ts'
-import { shareAddress } from '../../../shared/storage/shareOptions.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { toMountFacts, type Mounts } from '../../core/state/records/mountsRecord.ts'
-import type { SpecChange } from '../../core/actions/proposal.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import type { DataRisk } from '#shared/model/data/dataRisk.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { classifyMount } from '#shared/storage/classifyMount.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
+import { cleanPath } from '#shared/storage/hostPaths.ts'
+import { shareAddress } from '#shared/storage/shareOptions.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { toMountFacts, type Mounts } from '#core/state/records/mountsRecord.ts'
+import type { SpecChange } from '#core/actions/proposal.ts'
 import {
   constraintFor,
   findEligibleNodes,

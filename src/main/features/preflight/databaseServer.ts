@@ -1,19 +1,14 @@
 // Describes a database server's data in a form that can be compared between services and containers.
 import { posix } from 'node:path'
-import {
-  optionValue,
-  runsOnlyClients,
-  runsServer,
-  serverArgs,
-} from '../../../shared/databases/databaseCommand.ts'
-import { databaseKindOf, databaseStorage } from '../../../shared/databases/databaseStorage.ts'
-import type { DatabaseKind } from '../../../shared/model/data/databaseStorage.ts'
-import { classifyMount, hostPathOf, type MountFacts } from '../../../shared/storage/classifyMount.ts'
-import { cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'
-import { locationOf } from '../../../shared/storage/shareLocation.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { imageOf } from '../../core/compose/convert/updateSpec.ts'
-import { toMountFacts } from '../../core/state/records/mountsRecord.ts'
+import { optionValue, runsOnlyClients, runsServer, serverArgs } from '#shared/databases/databaseCommand.ts'
+import { databaseKindOf, databaseStorage } from '#shared/databases/databaseStorage.ts'
+import type { DatabaseKind } from '#shared/model/data/databaseStorage.ts'
+import { classifyMount, hostPathOf, type MountFacts } from '#shared/storage/classifyMount.ts'
+import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { locationOf } from '#shared/storage/shareLocation.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { toMountFacts } from '#core/state/records/mountsRecord.ts'
 import { mountsOf } from '../services/index.ts'
 import { isDisposable, mountAt } from './dataRisk.ts'
 

@@ -1,14 +1,14 @@
 // Finds the anonymous volumes that tasks have written to. Needs neither a shell nor a helper container.
 import { posix } from 'node:path'
 import { z } from 'zod'
-import { isDatabaseFile } from '../../../shared/databases/databaseFiles.ts'
-import { isCacheTarget } from '../../../shared/storage/classifyMount.ts'
-import { isWithin } from '../../../shared/storage/hostPaths.ts'
-import { listContainers, readContainerArchive } from '../../core/docker/api/containers.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { list, numberOrZero, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
-import { tarEntries } from '../../core/docker/tarEntries.ts'
-import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import { isDatabaseFile } from '#shared/databases/databaseFiles.ts'
+import { isCacheTarget } from '#shared/storage/classifyMount.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import { listContainers, readContainerArchive } from '#core/docker/api/containers.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { list, numberOrZero, parseRecord, text } from '#core/docker/fieldSchemas.ts'
+import { tarEntries } from '#core/docker/tarEntries.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import { isUserData } from './findContainerFiles.ts'
 
 const containerRecord = z.object({

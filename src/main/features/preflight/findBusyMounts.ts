@@ -1,6 +1,6 @@
 // Finds the mounts with which a one-off command could start a second server on a database's files.
-import { readOneOffs } from '../../core/containers/readOneOffs.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { readOneOffs } from '#core/containers/readOneOffs.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { readServices, replicaCount } from '../services/index.ts'
 import type { PreflightContext } from './check.ts'
 import { findDatabaseMounts, findDatabaseServer, hasDatabaseImage } from './databaseServer.ts'

@@ -1,17 +1,17 @@
 // Finds the files that a task has written to its container, instead of a mount. Needs no shell.
 import { posix } from 'node:path'
 import { z } from 'zod'
-import { isDatabaseFile, withoutLogSuffix } from '../../../shared/databases/databaseFiles.ts'
-import { findDataFolder } from '../../../shared/storage/dataFolders.ts'
-import { isWithin } from '../../../shared/storage/hostPaths.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
-import { readPathTime } from '../../core/containers/statPath.ts'
-import { inspectContainer, listContainerChanges } from '../../core/docker/api/containers.ts'
-import { listTasks } from '../../core/docker/api/services.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
-import { orNull } from '../../core/docker/notFound.ts'
-import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import { isDatabaseFile, withoutLogSuffix } from '#shared/databases/databaseFiles.ts'
+import { findDataFolder } from '#shared/storage/dataFolders.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import { readPathTime } from '#core/containers/statPath.ts'
+import { inspectContainer, listContainerChanges } from '#core/docker/api/containers.ts'
+import { listTasks } from '#core/docker/api/services.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { list, parseRecord, text } from '#core/docker/fieldSchemas.ts'
+import { orNull } from '#core/docker/notFound.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 
 const [ADDED, DELETED] = [1, 2]
 const MAX_PATHS_PER_FOLDER = 8

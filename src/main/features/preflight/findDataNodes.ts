@@ -1,7 +1,7 @@
 // Finds the nodes on which another task of a service would see the service's local data.
-import { AppError } from '../../../shared/errors.ts'
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import type { RawService, RawSpec } from '../../core/state/read/rawService.ts'
+import { AppError } from '#shared/errors.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import type { RawService, RawSpec } from '#core/state/read/rawService.ts'
 import { mountsOf, summarizeSpec } from '../services/index.ts'
 import { assessData, createAssessmentDeps } from './assessDataLocation.ts'
 import type { PreflightContext } from './check.ts'

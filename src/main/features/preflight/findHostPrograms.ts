@@ -1,6 +1,6 @@
 // Finds the programs whose ports the routing mesh would take over. The ports that containers publish are left to
 // `checkPortHolders`.
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import { listNodeContainers, type EngineContainer } from '../storage/index.ts'
 import type { PreflightContext } from './check.ts'
 import type { Listener } from './readSshPorts.ts'

@@ -1,8 +1,8 @@
 // Finds the services and containers that run a database server on the data of a server that is about to start.
-import { classifyMount, hostPathOf } from '../../../shared/storage/classifyMount.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import { classifyMount, hostPathOf } from '#shared/storage/classifyMount.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import type { Facts, PreflightContext } from './check.ts'
 import { locateFile, resolveMount, type DatabaseServer, type NodeVolumes } from './databaseServer.ts'
 import { createHostPathReader } from './inspectLocalData.ts'

@@ -3,22 +3,22 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { stub } from '../../../testing/stub.ts'
-import type { Access } from '../../../shared/access/access.ts'
-import { textOf, withPath } from '../../../shared/util/json.ts'
-import { rawSpec, type RawService } from '../../core/state/read/rawService.ts'
+import { stub } from '#testing/stub.ts'
+import type { Access } from '#shared/access/access.ts'
+import { textOf, withPath } from '#shared/util/json.ts'
+import { rawSpec, type RawService } from '#core/state/read/rawService.ts'
 import { updateServiceSpec } from '../services/index.ts'
-import { engineAt } from '../../../testing/engine/fakeEngine.ts'
-import { sleep, startFastClock } from '../../../testing/fastClock.ts'
-import { eventually } from '../../../testing/lab/eventually.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { engineAt } from '#testing/engine/fakeEngine.ts'
+import { sleep, startFastClock } from '#testing/fastClock.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 import {
   createDeployMethods,
   METHODS,
   type DeployMethod,
   type MethodName,
   type Workload,
-} from '../../../testing/stacks/deployMethods.ts'
+} from '#testing/stacks/deployMethods.ts'
 import {
   findDemoService,
   removeStackKeepingVolumes,
@@ -26,8 +26,8 @@ import {
   startHazardSwarm,
   writeTaskFile,
   type HazardSwarm,
-} from '../../../testing/stacks/hazardSwarm.ts'
-import { clientOf, runToSuccess } from '../../../testing/storage/volumeMigrationFixture.ts'
+} from '#testing/stacks/hazardSwarm.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 beforeAll(startFastClock)
 vi.setConfig({ testTimeout: 60_000 })

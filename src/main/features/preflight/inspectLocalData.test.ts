@@ -1,10 +1,10 @@
 import { expect, test, vi } from 'vitest'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { sampleNode } from '../../../testing/shared/samples.ts'
-import { sampleState } from '../../../testing/state/samples.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { sampleNode } from '#testing/shared/samples.ts'
+import { sampleState } from '#testing/state/samples.ts'
 import { createHostPathReader } from './inspectLocalData.ts'
 
-vi.mock('../../core/hosts/inspectHostPaths.ts', () => ({
+vi.mock('#core/hosts/inspectHostPaths.ts', () => ({
   inspectHostPaths: async (_host: unknown, paths: string[]) =>
     new Map(paths.map((path) => [path, { kind: 'folder', fileSystem: 'ext4' }])),
 }))

@@ -7,12 +7,12 @@ import {
   type MountFacts,
   isAmbiguousFileSystem,
   suggestsShare,
-} from '../../../shared/storage/classifyMount.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import type { VolumesByNode } from '../../core/actions/actionTools.ts'
-import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
-import { toMountFacts, type Mounts } from '../../core/state/records/mountsRecord.ts'
+} from '#shared/storage/classifyMount.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import type { VolumesByNode } from '#core/actions/actionTools.ts'
+import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
+import { toMountFacts, type Mounts } from '#core/state/records/mountsRecord.ts'
 import type { PreflightContext } from './check.ts'
 import { summarizeSpec } from '../services/index.ts'
 

@@ -1,12 +1,12 @@
 // A deploy of a Compose project gives its database a pulled image or another password.
 import { spawnSync } from 'node:child_process'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
-import { stub } from '../../../testing/stub.ts'
-import * as containerExec from '../../core/docker/containerExec.ts'
-import type { Host } from '../../core/hosts/host.ts'
+import { checkProposal } from '#testing/actions/preflightFixture.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode, sampleState } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
+import * as containerExec from '#core/docker/containerExec.ts'
+import type { Host } from '#core/hosts/host.ts'
 
 const DATA = { postgres: '/var/lib/postgresql/data', mariadb: '/var/lib/mysql', redis: '/data' }
 /** The servers accept only the password `right`. */

@@ -1,6 +1,6 @@
 // Reads a node's TCP listeners, and which of them accept SSH. With NAT or a jump host, Swarmdeck dials another port.
-import type { Host } from '../../core/hosts/host.ts'
-import { ScriptLines } from '../../core/hosts/scriptOutputLines.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { ScriptLines } from '#core/hosts/scriptOutputLines.ts'
 
 export const DEFAULT_SSH_PORT = 22
 

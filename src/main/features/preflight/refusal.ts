@@ -1,8 +1,8 @@
 // Turns the preflight's problems into a refusal, or into the risks that a preview or plan lists.
-import { AppError } from '../../../shared/errors.ts'
-import { ACCEPT_DATA_LOSS, ACCEPT_OUTAGE } from '../../../shared/fix.ts'
-import type { DataRisk, Risks } from '../../../shared/model/data/dataRisk.ts'
-import { planFinding, type PlanFinding } from '../../../shared/model/swarm/stack.ts'
+import { AppError } from '#shared/errors.ts'
+import { ACCEPT_DATA_LOSS, ACCEPT_OUTAGE } from '#shared/fix.ts'
+import type { DataRisk, Risks } from '#shared/model/data/dataRisk.ts'
+import { planFinding, type PlanFinding } from '#shared/model/swarm/stack.ts'
 import type { PreflightProblem } from './check.ts'
 import { DATA_LOCATION_CODE } from './checkData.ts'
 

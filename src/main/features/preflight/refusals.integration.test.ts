@@ -1,19 +1,13 @@
 // Tests the conditions of each refusal. `hazards.integration.test.ts` tests that every action passes the preflight.
 import { beforeEach, describe, expect, it } from 'vitest'
-import { databaseLabel } from '../../../shared/databases/databaseStateLabels.ts'
-import {
-  folder,
-  MemorySwarm,
-  specOf,
-  volume,
-  type ServiceOptions,
-} from '../../../testing/engine/memorySwarm.ts'
-import type { Proposal, ProposedService } from '../../core/actions/proposal.ts'
-import type { ResolvedImage } from '../../core/images/resolveImage.ts'
+import { databaseLabel } from '#shared/databases/databaseStateLabels.ts'
+import { folder, MemorySwarm, specOf, volume, type ServiceOptions } from '#testing/engine/memorySwarm.ts'
+import type { Proposal, ProposedService } from '#core/actions/proposal.ts'
+import type { ResolvedImage } from '#core/images/resolveImage.ts'
 import { DockerApiError } from '../../../demo/dockerApiError.ts'
-import { rawSpec } from '../../core/state/read/rawService.ts'
-import { normalizeNode } from '../../core/state/records/nodeRecord.ts'
-import { toStoppedSpec, withStoppedLocation } from '../../core/state/read/stoppedSpec.ts'
+import { rawSpec } from '#core/state/read/rawService.ts'
+import { normalizeNode } from '#core/state/records/nodeRecord.ts'
+import { toStoppedSpec, withStoppedLocation } from '#core/state/read/stoppedSpec.ts'
 import { toSpecChange } from '../services/index.ts'
 import { asDataLoss, warning, type PreflightContext } from './check.ts'
 import {

@@ -1,16 +1,16 @@
 // How the guards of hazardMatrix.integration.test.ts treat scripts that nobody watches.
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { hostnameOf } from '../../../shared/databases/rabbitMq.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { hostnameOf } from '#shared/databases/rabbitMq.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 import {
   findDemoService,
   startHazardSwarm,
   writeTaskFile,
   type HazardSwarm,
-} from '../../../testing/stacks/hazardSwarm.ts'
-import { createProjectFolder } from '../../../testing/stacks/projectFolder.ts'
-import { clientOf, runToSuccess } from '../../../testing/storage/volumeMigrationFixture.ts'
+} from '#testing/stacks/hazardSwarm.ts'
+import { createProjectFolder } from '#testing/stacks/projectFolder.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 beforeAll(startFastClock)

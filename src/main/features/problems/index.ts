@@ -1,11 +1,11 @@
 // One list of problems per cluster, from its health, alerts, failures and always-on host.
 import { isDeepStrictEqual } from 'node:util'
-import type { Handlers } from '../../../shared/contract/index.ts'
-import type { ProblemRow } from '../../../shared/state/problem.ts'
-import type { Core } from '../../core/core.ts'
-import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
-import { watchChanges } from '../../core/jobs/watchChanges.ts'
-import type { Lease } from '../../core/store/crossProcessLease.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import type { ProblemRow } from '#shared/state/problem.ts'
+import type { Core } from '#core/core.ts'
+import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
+import { watchChanges } from '#core/jobs/watchChanges.ts'
+import type { Lease } from '#core/store/crossProcessLease.ts'
 import { Problems } from './problems.ts'
 import type { SourceDeps } from './readSources.ts'
 

@@ -1,23 +1,19 @@
 // Keeps each cluster's list of problems current, and mutes its rows.
 import { isDeepStrictEqual } from 'node:util'
-import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
-import type { Caller } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
-import { NO_CLUSTER, UNTIL_RESOLVED } from '../../../shared/state/alert.ts'
-import type { ProblemRow } from '../../../shared/state/problem.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
-import type { Log } from '../../core/deps.ts'
-import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
-import type { Clusters } from '../../core/state/clusters.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { clusterHealth } from '../../core/state/health/health.ts'
-import { getStateForCaller } from '../../core/state/scopedState.ts'
-import {
-  groupProblems,
-  type ProblemGroup,
-  type ProblemSources,
-} from '../../core/state/health/groupProblems.ts'
+import { allStacksRequiredMessage } from '#shared/access/stackScope.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { isTaskProblem } from '#shared/services/serviceSeverity.ts'
+import { NO_CLUSTER, UNTIL_RESOLVED } from '#shared/state/alert.ts'
+import type { ProblemRow } from '#shared/state/problem.ts'
+import { memoize } from '#shared/util/memoize.ts'
+import type { Log } from '#core/deps.ts'
+import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
+import type { Clusters } from '#core/state/clusters.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { clusterHealth } from '#core/state/health/health.ts'
+import { getStateForCaller } from '#core/state/scopedState.ts'
+import { groupProblems, type ProblemGroup, type ProblemSources } from '#core/state/health/groupProblems.ts'
 import { HOST_OUTAGE_KEY, listKeysOfMute, parseProblemKey } from '../alerts/index.ts'
 import { canUseHost, isInScope, readSources, type SourceDeps } from './readSources.ts'
 

@@ -1,10 +1,10 @@
 // Reads the problems that are not part of the cluster state: failures, open alerts and the always-on host's outage.
-import { canSeeCluster } from '../../../shared/access/access.ts'
-import type { Caller } from '../../../shared/contract/index.ts'
-import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
-import { alertResources, NO_CLUSTER, type Alert } from '../../../shared/state/alert.ts'
-import { wasInterrupted, type Operation } from '../../../shared/state/operation.ts'
-import type { Problem } from '../../../shared/state/problem.ts'
+import { canSeeCluster } from '#shared/access/access.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import { isTaskProblem } from '#shared/services/serviceSeverity.ts'
+import { alertResources, NO_CLUSTER, type Alert } from '#shared/state/alert.ts'
+import { wasInterrupted, type Operation } from '#shared/state/operation.ts'
+import type { Problem } from '#shared/state/problem.ts'
 import {
   evaluateRules,
   getProblemKey,
@@ -14,7 +14,7 @@ import {
   parseAlertKey,
 } from '../alerts/index.ts'
 import type { HostProblems } from '../alwaysOnHost/index.ts'
-import type { ProblemSources } from '../../core/state/health/groupProblems.ts'
+import type { ProblemSources } from '#core/state/health/groupProblems.ts'
 
 export interface SourceDeps {
   readonly alerts: Pick<

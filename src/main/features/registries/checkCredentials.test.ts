@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { checkCredentials } from './checkCredentials.ts'
 
 test.each([

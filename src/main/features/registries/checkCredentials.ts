@@ -1,13 +1,13 @@
 // Checks registry credentials through the cluster's Docker daemon, not from this computer. The check
 // therefore uses the same proxies, CAs and `insecure-registries` setting as an image pull.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { getDockerMessage } from '../../core/docker/toAppError.ts'
-import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
-import { classifyPullFailure } from '../../core/images/pullFailure.ts'
-import { toSwarmError } from '../../core/docker/swarmError.ts'
-import { checkRegistryAuth } from '../../core/docker/api/system.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { getDockerMessage } from '#core/docker/toAppError.ts'
+import type { RegistryAuthConfig } from '#core/images/credentials.ts'
+import { classifyPullFailure } from '#core/images/pullFailure.ts'
+import { toSwarmError } from '#core/docker/swarmError.ts'
+import { checkRegistryAuth } from '#core/docker/api/system.ts'
 
 const authResponse = z.looseObject({ Status: z.string().nullish(), IdentityToken: z.string().nullish() })
 const httpError = z.looseObject({ statusCode: z.number() })

@@ -2,12 +2,12 @@
 // DOCKER_AUTH_CONFIG, ~/.docker/config.json and credential helpers.
 import { join } from 'node:path'
 import { z } from 'zod'
-import { normalizeRegistry } from '../../../shared/model/containers/registry.ts'
-import type { AppDeps } from '../../core/deps.ts'
-import { tryParseJson } from '../../core/platform/tryParseJson.ts'
-import { isProgramMissing, runProcess, type ProcessResult } from '../../core/platform/processes.ts'
-import { readTextFile } from '../../core/platform/textFiles.ts'
-import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
+import { normalizeRegistry } from '#shared/model/containers/registry.ts'
+import type { AppDeps } from '#core/deps.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
+import { isProgramMissing, runProcess, type ProcessResult } from '#core/platform/processes.ts'
+import { readTextFile } from '#core/platform/textFiles.ts'
+import type { RegistryAuthConfig } from '#core/images/credentials.ts'
 
 const text = z.string().nullish()
 const configFile = z.looseObject({

@@ -1,9 +1,9 @@
 // The audit log records each registry login and logout, without the password.
-import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import type { Engine } from '../../core/docker/engine.ts'
+import type { Caller, Handlers } from '#shared/contract/index.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import type { Registries } from './registryCredentials.ts'
-import type { AuditLog } from '../../core/store/auditLog.ts'
-import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
+import type { AuditLog } from '#core/store/auditLog.ts'
+import { addAuditEntry } from '#core/store/addAuditEntry.ts'
 
 export interface RegistriesDeps {
   readonly registries: Registries

@@ -1,7 +1,7 @@
 // Registry credentials, saved in Swarmdeck or read from the Docker CLI.
-import type { Core } from '../../core/core.ts'
+import type { Core } from '#core/core.ts'
 import { createDockerCredentials } from './dockerCredentials.ts'
-import type { RegistryAuthConfig, RegistryAuthProvider } from '../../core/images/credentials.ts'
+import type { RegistryAuthConfig, RegistryAuthProvider } from '#core/images/credentials.ts'
 import { registriesHandlers } from './handlers.ts'
 import { createRegistries } from './registryCredentials.ts'
 import { createRegistryAuthLookup } from './registryAuth.ts'

@@ -1,11 +1,11 @@
 // Finds the credentials for an image's registry and encodes them for Docker.
 import { z } from 'zod'
-import { normalizeRegistry } from '../../../shared/model/containers/registry.ts'
-import type { AppDeps } from '../../core/deps.ts'
-import { tryParseJson } from '../../core/platform/tryParseJson.ts'
+import { normalizeRegistry } from '#shared/model/containers/registry.ts'
+import type { AppDeps } from '#core/deps.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
 import { createDockerCredentials, type DockerCredentials } from './dockerCredentials.ts'
-import type { RegistryAuthConfig, RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { parseImage } from '../../core/docker/imageReference.ts'
+import type { RegistryAuthConfig, RegistryAuthProvider } from '#core/images/credentials.ts'
+import { parseImage } from '#core/docker/imageReference.ts'
 
 /**
  * How long to skip a credential helper after it fails. Otherwise, a deploy would retry it for every

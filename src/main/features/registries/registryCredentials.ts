@@ -1,14 +1,10 @@
 // Manages the registry credentials saved in Swarmdeck. Also lists the local Docker CLI's credentials.
-import { AppError } from '../../../shared/errors.ts'
-import {
-  registrySecret,
-  type RegistryLogin,
-  type RegistrySecret,
-} from '../../../shared/model/containers/registry.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { owners, type Secrets } from '../../core/store/secrets.ts'
+import { AppError } from '#shared/errors.ts'
+import { registrySecret, type RegistryLogin, type RegistrySecret } from '#shared/model/containers/registry.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { owners, type Secrets } from '#core/store/secrets.ts'
 import { toAuthAddress, type DockerCredentials, type CredentialLookup } from './dockerCredentials.ts'
-import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
+import type { RegistryAuthConfig } from '#core/images/credentials.ts'
 import { checkCredentials } from './checkCredentials.ts'
 import type { StoredRegistry, RegistryTable } from './registryTable.ts'
 

@@ -1,7 +1,7 @@
 // Stores the address and username of each registry. Passwords are in the encrypted secret store.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { withStoreErrors } from '../../core/store/database.ts'
+import { withStoreErrors } from '#core/store/database.ts'
 
 const row = z.object({ server: z.string(), username: z.string(), added_at: z.string() })
 

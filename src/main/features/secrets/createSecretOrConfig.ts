@@ -1,6 +1,6 @@
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import { toObjectBytes } from './secretOrConfigValue.ts'
 import { postObject } from './secretAndConfigRequests.ts'
 

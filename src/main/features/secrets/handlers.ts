@@ -1,12 +1,12 @@
 // Secrets and configs are not cached. Each request reads them from Docker. The `watch` handlers read them
 // again whenever Docker reports a change.
-import type { Handlers } from '../../../shared/contract/index.ts'
-import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
-import { getObject, listObjects, readConfig } from '../../core/state/read/secretsAndConfigs.ts'
-import { watchObjects } from '../../core/state/watchSecretsAndConfigs.ts'
-import type { ClusterReader } from '../../core/state/clusterReader.ts'
-import type { GetTools } from '../../core/actions/actionTools.ts'
-import type { Core } from '../../core/core.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import type { ObjectKind } from '#shared/model/swarm/secretOrConfig.ts'
+import { getObject, listObjects, readConfig } from '#core/state/read/secretsAndConfigs.ts'
+import { watchObjects } from '#core/state/watchSecretsAndConfigs.ts'
+import type { ClusterReader } from '#core/state/clusterReader.ts'
+import type { GetTools } from '#core/actions/actionTools.ts'
+import type { Core } from '#core/core.ts'
 import { findCertificate } from './pemFiles.ts'
 
 type Watch = Handlers['secrets']['watch']

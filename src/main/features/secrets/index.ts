@@ -1,7 +1,7 @@
 // Docker secrets and configs.
-import type { Caller } from '../../../shared/contract/index.ts'
-import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
-import type { Core } from '../../core/core.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import type { ActionTools, GetTools } from '#core/actions/actionTools.ts'
+import type { Core } from '#core/core.ts'
 import { configsHandlers, secretsHandlers } from './handlers.ts'
 import { secretActions } from './actions.ts'
 

@@ -1,12 +1,12 @@
 // Changes the labels of a secret or config. Docker does not allow any other field to be updated.
-import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { updateObject } from '../../core/docker/api/objects.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { labelChanges } from '#shared/swarm/labelChanges.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { updateObject } from '#core/docker/api/objects.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import { staleValueError } from '../services/index.ts'
 import { readObject } from './secretAndConfigRequests.ts'
-import { retryOnConflict } from '../../core/docker/retryOnConflict.ts'
+import { retryOnConflict } from '#core/docker/retryOnConflict.ts'
 
 export type LabelObjectAction = ActionOf<'secret.labels' | 'config.labels'>
 type Labels = Readonly<Record<string, string>>

@@ -1,12 +1,12 @@
 // Reports services that mount a password which their database no longer accepts. A label on the secret's versions
 // records those passwords, because `docker stack deploy` replaces the labels of services.
 import { z } from 'zod'
-import type { SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
-import type { HealthReason } from '../../../shared/state/cluster.ts'
-import { parseJsonLabel } from '../../../shared/swarm/jsonLabel.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { orNull } from '../../core/docker/notFound.ts'
-import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
+import type { SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
+import type { HealthReason } from '#shared/state/cluster.ts'
+import { parseJsonLabel } from '#shared/swarm/jsonLabel.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { orNull } from '#core/docker/notFound.ts'
+import { listObjects } from '#core/state/read/secretsAndConfigs.ts'
 import { labelSecretOrConfig } from './labelSecretOrConfig.ts'
 import { listVersions, PASSWORD_LABEL, type RotationPlan } from './rotationPlan.ts'
 

@@ -1,11 +1,11 @@
 // Finds the databases that read a rotated secret as their password, and the apps that have it in variables.
-import { passwordSecretName, readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
-import { dataStoreOf } from '../../../shared/databases/databaseStorage.ts'
-import type { DatabaseKind } from '../../../shared/model/data/databaseStorage.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { ActionContext } from '../../core/actions/defineAction.ts'
-import { findAccounts } from '../../core/containers/databaseAccounts.ts'
-import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { passwordSecretName, readDatabaseRecord } from '#shared/databases/databaseStateLabels.ts'
+import { dataStoreOf } from '#shared/databases/databaseStorage.ts'
+import type { DatabaseKind } from '#shared/model/data/databaseStorage.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { findAccounts } from '#core/containers/databaseAccounts.ts'
+import { readService, type RawSpec } from '#core/state/read/rawService.ts'
 import { getOriginalName, listVersions, type RotateAction, type RotationPlan } from './rotationPlan.ts'
 
 export interface Database {

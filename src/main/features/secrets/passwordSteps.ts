@@ -1,9 +1,9 @@
 // Orders the steps of a rotation that changes a password: the accounts, the databases' services, and their clients.
 // Once the password has changed, every service needs the new version, so one failure does not stop the others.
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { Step } from '../../core/actions/steps.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { Step } from '#core/actions/steps.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { markOldPasswords } from './oldPasswords.ts'
 import type { PasswordChange } from './passwordChange.ts'
 import type { AffectedService, RotationPlan } from './rotationPlan.ts'

@@ -1,11 +1,11 @@
 // Finds out which secrets and configs hold a certificate or a private key, by reading them.
 import { createPublicKey, type KeyObject } from 'node:crypto'
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
-import type { ActionContext } from '../../core/actions/defineAction.ts'
-import { readCertificate, readKey, type Certificate } from '../../core/certificates/parseCertificate.ts'
-import { readSecretValues } from '../../core/containers/readSecretValues.ts'
-import { listObjects, readConfig } from '../../core/state/read/secretsAndConfigs.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { readCertificate, readKey, type Certificate } from '#core/certificates/parseCertificate.ts'
+import { readSecretValues } from '#core/containers/readSecretValues.ts'
+import { listObjects, readConfig } from '#core/state/read/secretsAndConfigs.ts'
 
 interface PemContents {
   readonly certificate: Certificate | null

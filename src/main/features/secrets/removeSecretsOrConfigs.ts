@@ -1,10 +1,10 @@
-import { AppError } from '../../../shared/errors.ts'
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { ObjectKind, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { pluralize, formatList } from '../../core/actions/previewText.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { ObjectKind, SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { listObjects } from '#core/state/read/secretsAndConfigs.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import { pluralize, formatList } from '#core/actions/previewText.ts'
 import { deleteObject } from './secretAndConfigRequests.ts'
 
 export type RemoveObjectsAction = ActionOf<'secret.remove' | 'config.remove'>

@@ -1,12 +1,12 @@
 // Turns the rotation of a certificate into a renewal, which also rotates its key, and refuses a rotation that
 // would leave a service with a mismatched pair. The values show what belongs together, not the names.
 import { createPublicKey, type KeyObject } from 'node:crypto'
-import { canUseResource, ownersOf } from '../../../shared/access/stackScope.ts'
-import type { ObjectData } from '../../../shared/actions/secrets.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { ACCEPT_OUTAGE } from '../../../shared/fix.ts'
-import type { SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
-import type { ActionContext } from '../../core/actions/defineAction.ts'
+import { canUseResource, ownersOf } from '#shared/access/stackScope.ts'
+import type { ObjectData } from '#shared/actions/secrets.ts'
+import { AppError } from '#shared/errors.ts'
+import { ACCEPT_OUTAGE } from '#shared/fix.ts'
+import type { SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
 import {
   checkDates,
   MAX_PEM_LENGTH,
@@ -14,8 +14,8 @@ import {
   readCertificate,
   readKey,
   type Certificate,
-} from '../../core/certificates/parseCertificate.ts'
-import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
+} from '#core/certificates/parseCertificate.ts'
+import { listObjects } from '#core/state/read/secretsAndConfigs.ts'
 import { inspectPem, listSecretsAndConfigs, readPemFiles, readSecrets, type PemFile } from './pemFiles.ts'
 import { getOriginalName, planRotation, type RotateAction, type RotationPlan } from './rotationPlan.ts'
 import { toObjectBytes } from './secretOrConfigValue.ts'

@@ -1,7 +1,7 @@
 // Adds a certificate's names and dates, and the rotations of its keys, to the preview of a rotation.
-import type { PreviewBody } from '../../core/actions/defineAction.ts'
-import { consequence, formatList } from '../../core/actions/previewText.ts'
-import type { Certificate } from '../../core/certificates/parseCertificate.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import type { Certificate } from '#core/certificates/parseCertificate.ts'
 import type { Rotation } from './renewalPlan.ts'
 import { rotationPreview, type RotationContext } from './rotationPreview.ts'
 

@@ -2,19 +2,15 @@
 // verified.
 import { afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { emptyClusterState } from '../../core/state/clusterState.ts'
-import type { StepStatus } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import {
-  shouldRollBack,
-  type GuardedDeploy,
-  type SiteVerdict,
-} from '../../core/actions/siteCheckAfterDeploy.ts'
-import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
-import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
+import type { StepStatus } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { shouldRollBack, type GuardedDeploy, type SiteVerdict } from '#core/actions/siteCheckAfterDeploy.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 import { rotateSecretOrConfig } from './rotateSecretOrConfig.ts'
 import type { RotateAction } from './rotationPlan.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

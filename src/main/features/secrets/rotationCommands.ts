@@ -1,5 +1,5 @@
 // Builds the Docker CLI commands that perform the same rotation. They read the new value from stdin.
-import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
 import { getInheritedLabels, withKeys, type RotationPlan } from './rotationPlan.ts'
 
 export function rotationCommands(plan: RotationPlan): string[] {

@@ -1,11 +1,11 @@
 // Plans a rotation: the name of the new version, the services to update, and the versions to keep or remove.
-import { byName } from '../../../shared/text/naturalSort.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { ObjectKind, ObjectUser, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
-import { byVersion, nextVersionName } from '../../../shared/swarm/secretAndConfigVersions.ts'
-import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
-import type { StackFileRotation } from '../../core/actions/actionTools.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { ObjectKind, ObjectUser, SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
+import { byVersion, nextVersionName } from '#shared/swarm/secretAndConfigVersions.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import type { StackFileRotation } from '#core/actions/actionTools.ts'
 
 export type RotateAction = ActionOf<'secret.rotate' | 'config.rotate'>
 

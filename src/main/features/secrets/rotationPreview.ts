@@ -2,16 +2,16 @@ import {
   passwordSecretName,
   readDatabaseRecord,
   sharesNetwork,
-} from '../../../shared/databases/databaseStateLabels.ts'
-import { isDatabase } from '../../../shared/databases/databasePorts.ts'
-import { dataStoreOf } from '../../../shared/databases/databaseStorage.ts'
-import { DATA_STORES } from '../../../shared/databases/dataStores.ts'
-import type { Consequence } from '../../../shared/state/operation.ts'
-import { isJob, type Service } from '../../../shared/model/swarm/service.ts'
-import { pathInContainer } from '../../../shared/model/swarm/secretOrConfig.ts'
-import { consequence, forService, pluralize, formatList } from '../../core/actions/previewText.ts'
+} from '#shared/databases/databaseStateLabels.ts'
+import { isDatabase } from '#shared/databases/databasePorts.ts'
+import { dataStoreOf } from '#shared/databases/databaseStorage.ts'
+import { DATA_STORES } from '#shared/databases/dataStores.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { isJob, type Service } from '#shared/model/swarm/service.ts'
+import { pathInContainer } from '#shared/model/swarm/secretOrConfig.ts'
+import { consequence, forService, pluralize, formatList } from '#core/actions/previewText.ts'
 import { causesDowntime, formatPace, type SpecSummary } from '../services/index.ts'
-import type { PreviewBody } from '../../core/actions/defineAction.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import type { PasswordPlan } from './passwordPlan.ts'
 import {
   getInheritedLabels,

@@ -1,10 +1,10 @@
 // The site check of a rotation. It runs after all services are updated, because a site can be down while
 // services that share a password use different versions. It runs before old versions are removed, because their
 // values cannot be recovered.
-import { AppError } from '../../../shared/errors.ts'
-import type { ActionContext } from '../../core/actions/defineAction.ts'
-import { runSiteGuard, type SiteVerdict } from '../../core/actions/siteCheckAfterDeploy.ts'
-import type { Step } from '../../core/actions/steps.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { runSiteGuard, type SiteVerdict } from '#core/actions/siteCheckAfterDeploy.ts'
+import type { Step } from '#core/actions/steps.ts'
 import type { RotationPlan } from './rotationPlan.ts'
 
 /** Call this before the rotation changes anything. Returns no step if there is nothing to check. */

@@ -1,13 +1,8 @@
 // Previews for creating, labeling and removing secrets and configs.
-import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
-import type { ObjectKind, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
-import {
-  recreatedByStackWarning,
-  consequence,
-  pluralize,
-  formatList,
-} from '../../core/actions/previewText.ts'
-import type { PreviewBody } from '../../core/actions/defineAction.ts'
+import { labelChanges } from '#shared/swarm/labelChanges.ts'
+import type { ObjectKind, SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
+import { recreatedByStackWarning, consequence, pluralize, formatList } from '#core/actions/previewText.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import type { CreateObjectAction } from './createSecretOrConfig.ts'
 import { nameTakenError } from './secretAndConfigRequests.ts'
 import { assertUnused } from './removeSecretsOrConfigs.ts'

@@ -1,11 +1,11 @@
 // Docker API calls that read, create and delete secrets and configs.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { parseRecord } from '../../core/docker/fieldSchemas.ts'
-import { createRawObject, removeObjectById } from '../../core/docker/api/objects.ts'
-import { inspectObject } from '../../core/state/read/secretsAndConfigs.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ObjectKind } from '#shared/model/swarm/secretOrConfig.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { parseRecord } from '#core/docker/fieldSchemas.ts'
+import { createRawObject, removeObjectById } from '#core/docker/api/objects.ts'
+import { inspectObject } from '#core/state/read/secretsAndConfigs.ts'
 import { redactValue } from './secretOrConfigValue.ts'
 
 const rawObject = z.looseObject({

@@ -1,8 +1,8 @@
 // Converts the value of a new secret or config to bytes, and redacts it from error messages.
-import { AppError, assertNever } from '../../../shared/errors.ts'
-import type { ObjectData } from '../../../shared/actions/secrets.ts'
-import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
-import { alphabets, randomText } from '../../../shared/util/randomText.ts'
+import { AppError, assertNever } from '#shared/errors.ts'
+import type { ObjectData } from '#shared/actions/secrets.ts'
+import type { ObjectKind } from '#shared/model/swarm/secretOrConfig.ts'
+import { alphabets, randomText } from '#shared/util/randomText.ts'
 
 export const VALUE_NOT_SAVED =
   'Swarmdeck did not save the value that you entered earlier. Enter the value again.'

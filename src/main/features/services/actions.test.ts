@@ -1,13 +1,13 @@
 // Checks the requests that each action sends, using a fake engine that stores one service and its version.
 import { afterEach, beforeAll, expect, test } from 'vitest'
 import { z } from 'zod'
-import { action, type ActionInput } from '../../../shared/actions/index.ts'
-import { runAction } from '../../../testing/actions/runAction.ts'
-import { fakeEngine, type FakeEngine, type FakeRequest } from '../../../testing/engine/fakeEngine.ts'
-import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { sampleState, sampleTask } from '../../../testing/state/samples.ts'
-import { stub } from '../../../testing/stub.ts'
+import { action, type ActionInput } from '#shared/actions/index.ts'
+import { runAction } from '#testing/actions/runAction.ts'
+import { fakeEngine, type FakeEngine, type FakeRequest } from '#testing/engine/fakeEngine.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { sampleState, sampleTask } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
 
 beforeAll(startFastClock)
 

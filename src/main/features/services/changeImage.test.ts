@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { action } from '../../../shared/actions/index.ts'
-import { runAction } from '../../../testing/actions/runAction.ts'
-import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { action } from '#shared/actions/index.ts'
+import { runAction } from '#testing/actions/runAction.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 
 it.each([{}, { ruleId: 'rule' }])(
   'sends no update if the registry never responds (caller: %j)',

@@ -1,7 +1,7 @@
 // Checks whether Docker would roll a service back if an unattended update failed. If not, it suggests a
 // fix.
-import type { ActionPreview } from '../../../shared/state/operation.ts'
-import { SECOND_NS } from '../../../shared/util/unitSizes.ts'
+import type { ActionPreview } from '#shared/state/operation.ts'
+import { SECOND_NS } from '#shared/util/unitSizes.ts'
 import type { ServiceContext } from './servicePreviewContext.ts'
 import { summarizeSpec } from './specSummary.ts'
 

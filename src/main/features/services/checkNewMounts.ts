@@ -1,6 +1,6 @@
-import type { MountSetting } from '../../../shared/services/serviceChange.ts'
-import type { NewMount } from '../../core/actions/actionTools.ts'
-import type { ActionContext } from '../../core/actions/defineAction.ts'
+import type { MountSetting } from '#shared/services/serviceChange.ts'
+import type { NewMount } from '#core/actions/actionTools.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
 
 type Mount = Pick<MountSetting, 'type' | 'target'> & Partial<MountSetting>
 

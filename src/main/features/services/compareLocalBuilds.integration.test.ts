@@ -1,11 +1,11 @@
 import { beforeAll, expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { startSharedSwarm } from '../../../testing/stacks/sharedSwarm.ts'
-import * as containers from '../../core/docker/api/containers.ts'
-import * as images from '../../core/docker/api/images.ts'
-import * as services from '../../core/docker/api/services.ts'
-import * as registry from '../../core/images/resolveImage.ts'
+import { AppError } from '#shared/errors.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
+import * as containers from '#core/docker/api/containers.ts'
+import * as images from '#core/docker/api/images.ts'
+import * as services from '#core/docker/api/services.ts'
+import * as registry from '#core/images/resolveImage.ts'
 
 beforeAll(startFastClock)
 vi.setConfig({ testTimeout: 60_000 })

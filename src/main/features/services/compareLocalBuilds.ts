@@ -1,14 +1,14 @@
 // Detects a rebuilt image that has no digest. Its service's spec stays the same, so Docker replaces no task.
-import { getPath, textOf } from '../../../shared/util/json.ts'
-import { waitAtMost, withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { inspectContainer } from '../../core/docker/api/containers.ts'
-import { inspectImage } from '../../core/docker/api/images.ts'
-import { listTasks } from '../../core/docker/api/services.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { parseImage } from '../../core/docker/imageReference.ts'
-import { orNull } from '../../core/docker/notFound.ts'
-import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import { getPath, textOf } from '#shared/util/json.ts'
+import { waitAtMost, withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { inspectContainer } from '#core/docker/api/containers.ts'
+import { inspectImage } from '#core/docker/api/images.ts'
+import { listTasks } from '#core/docker/api/services.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { parseImage } from '#core/docker/imageReference.ts'
+import { orNull } from '#core/docker/notFound.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 
 const TIMEOUT_MS = 8000
 const CONCURRENCY = 8

@@ -1,9 +1,9 @@
 // Tests the generic `settings` list of a new service, which holds the options that have no dedicated field.
 import { expect, it } from 'vitest'
-import { action, commandLine } from '../../../shared/actions/index.ts'
-import { runAction } from '../../../testing/actions/runAction.ts'
-import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { action, commandLine } from '#shared/actions/index.ts'
+import { runAction } from '#testing/actions/runAction.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 
 it('creates a service with secrets, logging and a user, matching the displayed Docker command', async () => {
   const fake = await fakeEngine(({ method, path }) => {

@@ -1,9 +1,9 @@
 // Finds the nodes that hold a service's current data: the nodes on which its tasks last ran.
 import { z } from 'zod'
-import type { Engine } from '../../core/docker/engine.ts'
-import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
-import { listTasks } from '../../core/docker/api/services.ts'
-import { mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { parseRecord, text } from '#core/docker/fieldSchemas.ts'
+import { listTasks } from '#core/docker/api/services.ts'
+import { mountsRecord, type Mounts } from '#core/state/records/mountsRecord.ts'
 
 const taskRecord = z
   .object({

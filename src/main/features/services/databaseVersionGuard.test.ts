@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { checkMajorVersion, limitUpdateStep } from './databaseVersionGuard.ts'
 
 const [OLD, NEW] = ['@sha256:aa', '@sha256:bb']

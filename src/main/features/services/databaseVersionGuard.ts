@@ -5,22 +5,22 @@ import {
   formatMajorVersion,
   majorOf,
   missingVersionMessage,
-} from '../../../shared/databases/databaseEngines.ts'
-import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
-import { findDataStore, type Versioning } from '../../../shared/databases/dataStores.ts'
+} from '#shared/databases/databaseEngines.ts'
+import { readDatabaseRecord } from '#shared/databases/databaseStateLabels.ts'
+import { findDataStore, type Versioning } from '#shared/databases/dataStores.ts'
 import {
   baseImageOf,
   databaseKindOf,
   databaseStorage,
   dataStoreOf,
-} from '../../../shared/databases/databaseStorage.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
-import { runsToCompletion } from '../../../shared/model/swarm/service.ts'
-import { withoutDigest } from '../../../shared/text/strings.ts'
-import { parseImage } from '../../core/docker/imageReference.ts'
-import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+} from '#shared/databases/databaseStorage.ts'
+import { AppError } from '#shared/errors.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import { runsToCompletion } from '#shared/model/swarm/service.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
+import { parseImage } from '#core/docker/imageReference.ts'
+import { imageOf, type RawSpec } from '#core/state/read/rawService.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
 
 const labels = z.record(z.string(), z.string()).catch({})
 const labelsOf = (spec: RawSpec) => labels.parse(spec['Labels'])

@@ -1,11 +1,11 @@
 // @module-tag linux
 import { expect, it, onTestFinished } from 'vitest'
-import { action, getAffectedResources } from '../../../shared/actions/index.ts'
-import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
-import { runAction } from '../../../testing/actions/runAction.ts'
-import { createSandboxHost } from '../../../testing/docker/sandboxHost.ts'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { action, getAffectedResources } from '#shared/actions/index.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { runAction } from '#testing/actions/runAction.ts'
+import { createSandboxHost } from '#testing/docker/sandboxHost.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 
 const edit = action.parse({
   kind: 'service.edit',

@@ -1,12 +1,12 @@
 // Deletes a service's logs on one node. A log limit alone frees no space: Swarm keeps the stopped container with
 // its log, and a new task cannot start on a full disk. Docker has no API for this.
 import { z } from 'zod'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { SERVICE_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
-import { listContainers } from '../../core/docker/api/containers.ts'
-import { parseRecord } from '../../core/docker/fieldSchemas.ts'
-import { readDockerRootDir } from '../../core/docker/readDockerRootDir.ts'
-import type { Host } from '../../core/hosts/host.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { SERVICE_ID_LABEL } from '#shared/util/dockerLabels.ts'
+import { listContainers } from '#core/docker/api/containers.ts'
+import { parseRecord } from '#core/docker/fieldSchemas.ts'
+import { readDockerRootDir } from '#core/docker/readDockerRootDir.ts'
+import type { Host } from '#core/hosts/host.ts'
 
 const containerList = z.array(z.object({ Id: z.string().regex(/^\w+$/) }))
 

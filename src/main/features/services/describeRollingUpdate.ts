@@ -1,11 +1,11 @@
 // Describes the effects of a rolling update for previews.
-import { isJob } from '../../../shared/model/swarm/service.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { Consequence } from '../../../shared/state/operation.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
+import { isJob } from '#shared/model/swarm/service.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
 import { isLive, formatPublishedPorts, type ServiceContext } from './servicePreviewContext.ts'
 import type { ChangePolicy } from './specSummary.ts'
-import { isIdle, readReplicas, type Replica } from '../../core/state/health/replicas.ts'
+import { isIdle, readReplicas, type Replica } from '#core/state/health/replicas.ts'
 
 /** An update also starts the replicas that have finished, or that Swarm has given up on. */
 const findUpdatedReplicas = ({ service, tasks }: ServiceContext): Replica[] =>

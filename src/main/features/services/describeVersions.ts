@@ -1,11 +1,11 @@
 // Compares a service's image with the image that an update to the newest version would deploy.
-import type { ServiceRow } from '../../../shared/state/operation.ts'
-import { withoutDigest } from '../../../shared/text/strings.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import type { ActionContext } from '../../core/actions/defineAction.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { parseImage, toFamiliarImage } from '../../core/docker/imageReference.ts'
-import { lookUpImage } from '../../core/images/resolveImage.ts'
+import type { ServiceRow } from '#shared/state/operation.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { parseImage, toFamiliarImage } from '#core/docker/imageReference.ts'
+import { lookUpImage } from '#core/images/resolveImage.ts'
 
 const TIMEOUT_MS = 4000
 /** A preview refreshes every few seconds, but must notice a push soon. */

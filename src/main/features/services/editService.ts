@@ -1,13 +1,13 @@
 // Changes any number of a service's settings in one update. All other fields are preserved.
-import type { Action, ActionOf } from '../../../shared/actions/index.ts'
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { stableStringify, withPath } from '../../../shared/util/json.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Consequence } from '../../../shared/state/operation.ts'
-import { getFieldLabel } from '../../../shared/services/describeFields.ts'
-import { capitalize } from '../../../shared/text/strings.ts'
-import { serviceChange, type ServiceChange } from '../../../shared/services/serviceChange.ts'
+import type { Action, ActionOf } from '#shared/actions/index.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { AppError } from '#shared/errors.ts'
+import { stableStringify, withPath } from '#shared/util/json.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { getFieldLabel } from '#shared/services/describeFields.ts'
+import { capitalize } from '#shared/text/strings.ts'
+import { serviceChange, type ServiceChange } from '#shared/services/serviceChange.ts'
 import {
   readMounts,
   withoutNoCopy,
@@ -15,12 +15,12 @@ import {
   readSetting,
   withSetting,
   type SpecNames,
-} from '../../../shared/services/serviceSettings.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
-import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
-import { rawSpec, readService, replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { canonicalizeSpec, restartsTasks } from '../../core/compose/canonicalizeSpec.ts'
+} from '#shared/services/serviceSettings.ts'
+import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
+import { defineAction, type PreviewBody } from '#core/actions/defineAction.ts'
+import { rawSpec, readService, replicasOf, type RawSpec } from '#core/state/read/rawService.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
+import { canonicalizeSpec, restartsTasks } from '#core/compose/canonicalizeSpec.ts'
 import { deleteLogs } from './deleteLogs.ts'
 import { diffFields } from './fieldDiff.ts'
 import { MASKED_VALUE, serviceFields } from './serviceFields.ts'

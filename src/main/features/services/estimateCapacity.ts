@@ -1,14 +1,14 @@
 // Simulates SwarmKit's scheduler to estimate how many additional tasks of a service can be placed.
-import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import { eligibleNodes } from '#shared/swarm/constraintMatch.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import {
   addToNode,
   assignTasks,
   loadsOf,
   findPlacementFailure,
   type Placeable,
-} from '../../../shared/swarm/placement.ts'
+} from '#shared/swarm/placement.ts'
 
 export interface CapacityEstimate {
   readonly placed: number

@@ -1,6 +1,6 @@
 // Compares two sets of fields and detects drift: manual changes made since the last deploy.
 import { createHash } from 'node:crypto'
-import type { PlanField } from '../../../shared/model/swarm/stack.ts'
+import type { PlanField } from '#shared/model/swarm/stack.ts'
 import { MASKED_VALUE, type Fields } from './serviceFields.ts'
 
 /** Hashes of field values, keyed by the name of the service or other object, and then by field name. */

@@ -1,15 +1,15 @@
 // Requests for a single service go directly to Docker. The service list and task subscriptions use the cached
 // cluster state.
-import type { Handlers } from '../../../shared/contract/index.ts'
-import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
-import { readSpecPairs } from '../../../shared/services/serviceSettings.ts'
-import { listServices } from '../../core/docker/api/services.ts'
-import { parseRecord, stackOf } from '../../core/docker/fieldSchemas.ts'
-import { rawService } from '../../core/state/read/rawService.ts'
-import { getService, inspectService, servicesByName } from '../../core/state/read/services.ts'
-import { maskSharePasswords } from '../../core/state/maskSharePasswords.ts'
-import { listServiceTasks } from '../../core/state/read/tasks.ts'
-import type { ClusterReader } from '../../core/state/clusterReader.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
+import { readSpecPairs } from '#shared/services/serviceSettings.ts'
+import { listServices } from '#core/docker/api/services.ts'
+import { parseRecord, stackOf } from '#core/docker/fieldSchemas.ts'
+import { rawService } from '#core/state/read/rawService.ts'
+import { getService, inspectService, servicesByName } from '#core/state/read/services.ts'
+import { maskSharePasswords } from '#core/state/maskSharePasswords.ts'
+import { listServiceTasks } from '#core/state/read/tasks.ts'
+import type { ClusterReader } from '#core/state/clusterReader.ts'
 
 const MAX_SEARCHED_LENGTH = 500
 

@@ -1,12 +1,12 @@
 // Swarm services.
-import type { Core } from '../../core/core.ts'
+import type { Core } from '#core/core.ts'
 import { servicesHandlers } from './handlers.ts'
 import { serviceActions } from './actions.ts'
 
 export { servicesHandlers }
 export { planHostFolders, type HostFolderPlan } from './planHostFolders.ts'
-export { constraintFor } from '../../../shared/swarm/nodeIdentity.ts'
-export { canonicalizeSpec, restartsTasks, type NetworkNames } from '../../core/compose/canonicalizeSpec.ts'
+export { constraintFor } from '#shared/swarm/nodeIdentity.ts'
+export { canonicalizeSpec, restartsTasks, type NetworkNames } from '#core/compose/canonicalizeSpec.ts'
 export { updateServiceSpec, staleValueError, type SpecChange } from './updateServiceSpec.ts'
 export { createService, draftToSpec } from './createService.ts'
 export { locateData, readMountedTasks, type DataLocation, type MountedTask } from './dataLocation.ts'
@@ -23,7 +23,7 @@ export {
   isPreviousTaskConstraint,
   previousTaskConstraint,
   splitUpdatePin,
-} from '../../../shared/swarm/temporaryPin.ts'
+} from '#shared/swarm/temporaryPin.ts'
 export { checkFloatingDatabase, checkMajorVersion, checkManagedVersion } from './databaseVersionGuard.ts'
 export { digestsOf, findDrift, diffFields, type FieldDigests } from './fieldDiff.ts'
 export {

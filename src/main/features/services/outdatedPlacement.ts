@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import { writtenLocalData, type Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import { writtenLocalData, type Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 
 /**
  * Whether a task with local data has other constraints than its service, as after a temporary pin. New registry

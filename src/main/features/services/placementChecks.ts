@@ -1,14 +1,10 @@
 // Finds services that no node can run because of constraints, platform, plugins or reservations.
-import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import {
-  findPlacementFailure,
-  type Placeable,
-  type PlacementFailure,
-} from '../../../shared/swarm/placement.ts'
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import type { Json } from '../../core/compose/buildDeployRequests.ts'
-import { formatList } from '../../core/actions/previewText.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { findPlacementFailure, type Placeable, type PlacementFailure } from '#shared/swarm/placement.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import type { Json } from '#core/compose/buildDeployRequests.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { summarizeSpec } from './specSummary.ts'
 import { publishedPorts } from './portConflicts.ts'
 

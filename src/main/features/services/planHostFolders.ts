@@ -1,6 +1,6 @@
 // Finds the host paths that services need and their nodes lack. Unlike `docker run`, Swarm does not create them.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
 import {
   hostPathOf,
   isLogFolder,
@@ -8,21 +8,21 @@ import {
   isNetworkFileSystem,
   isSystemPath,
   type HostPathInfo,
-} from '../../../shared/storage/classifyMount.ts'
-import { isHostPath, isWithin } from '../../../shared/storage/hostPaths.ts'
-import { looksLikeFile } from '../../../shared/storage/looksLikeFile.ts'
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { mkdirCommand, type NewHostFolder } from '../../core/actions/newHostFolder.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { ProposedService } from '../../core/actions/proposal.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { findMissingMount, listHostPaths } from '../../core/state/health/missingMounts.ts'
-import { toMountFacts, type Mounts } from '../../core/state/records/mountsRecord.ts'
+} from '#shared/storage/classifyMount.ts'
+import { isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { looksLikeFile } from '#shared/storage/looksLikeFile.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { mkdirCommand, type NewHostFolder } from '#core/actions/newHostFolder.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { ProposedService } from '#core/actions/proposal.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { findMissingMount, listHostPaths } from '#core/state/health/missingMounts.ts'
+import { toMountFacts, type Mounts } from '#core/state/records/mountsRecord.ts'
 import { findEligibleNodes } from './placementChecks.ts'
 import { mountsOf, replicaCount } from './serviceData.ts'
 import { readMountedTasks } from './dataLocation.ts'

@@ -1,9 +1,9 @@
 // Finds port conflicts within a stack file, and between the file and other services. As in SwarmKit, two
 // services can publish the same port only if both use host mode.
-import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { readRelayedPorts } from '../../../shared/network/portRelay.ts'
-import type { PortSpec, ServiceSpec } from '../../../shared/services/dockerSpec.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { readRelayedPorts } from '#shared/network/portRelay.ts'
+import type { PortSpec, ServiceSpec } from '#shared/services/dockerSpec.ts'
 
 export interface PublishedPort {
   readonly service: string

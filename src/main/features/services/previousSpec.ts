@@ -1,14 +1,14 @@
 // Finds the version that a rollback restores. Removing a temporary placement constraint is an update, so it
 // overwrites Docker's previous spec. Such a constraint therefore includes the ID of a task that ran before.
-import { getPath, recordOf, stableStringify } from '../../../shared/util/json.ts'
-import { withoutDigest } from '../../../shared/text/strings.ts'
-import { STACK_IMAGE_LABEL } from '../../../shared/util/dockerLabels.ts'
-import { findPreviousTaskId, splitUpdatePin } from '../../../shared/swarm/temporaryPin.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { inspectTask } from '../../core/docker/api/services.ts'
-import { orNull } from '../../core/docker/notFound.ts'
-import { imageOf, rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { canonicalizeSpec } from '../../core/compose/canonicalizeSpec.ts'
+import { getPath, recordOf, stableStringify } from '#shared/util/json.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
+import { STACK_IMAGE_LABEL } from '#shared/util/dockerLabels.ts'
+import { findPreviousTaskId, splitUpdatePin } from '#shared/swarm/temporaryPin.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { inspectTask } from '#core/docker/api/services.ts'
+import { orNull } from '#core/docker/notFound.ts'
+import { imageOf, rawSpec, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
+import { canonicalizeSpec } from '#core/compose/canonicalizeSpec.ts'
 
 const findTaskId = (spec: RawSpec): string | undefined =>
   findPreviousTaskId(spec.TaskTemplate.Placement?.Constraints ?? [])

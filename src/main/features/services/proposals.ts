@@ -1,10 +1,10 @@
 // Builds the input of the preflight for common kinds of changes.
-import type { ActionContext } from '../../core/actions/defineAction.ts'
-import type { Proposal, ProposedService, SpecChange } from '../../core/actions/proposal.ts'
-import { rawService, readService, type RawService } from '../../core/state/read/rawService.ts'
-import { listRawServices } from '../../core/state/read/rawServices.ts'
-import type { Json } from '../../../shared/util/json.ts'
-import { canonicalizeSpec, restartsTasks } from '../../core/compose/canonicalizeSpec.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import type { Proposal, ProposedService, SpecChange } from '#core/actions/proposal.ts'
+import { rawService, readService, type RawService } from '#core/state/read/rawService.ts'
+import { listRawServices } from '#core/state/read/rawServices.ts'
+import type { Json } from '#shared/util/json.ts'
+import { canonicalizeSpec, restartsTasks } from '#core/compose/canonicalizeSpec.ts'
 
 type Context = Pick<ActionContext, 'engine' | 'signal'>
 

@@ -1,10 +1,10 @@
 // Looks up the IDs of the networks, secrets and configs that settings refer to by name.
-import { AppError } from '../../../shared/errors.ts'
-import type { ServiceChange } from '../../../shared/services/serviceChange.ts'
-import type { SpecNames } from '../../../shared/services/serviceSettings.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { listNetworks } from '../../core/state/read/networks.ts'
-import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ServiceChange } from '#shared/services/serviceChange.ts'
+import type { SpecNames } from '#shared/services/serviceSettings.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { listNetworks } from '#core/state/read/networks.ts'
+import { listObjects } from '#core/state/read/secretsAndConfigs.ts'
 
 /**
  * Lists networks, secrets and configs, but only the kinds that the changes refer to. Throws AppError

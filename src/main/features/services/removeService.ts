@@ -1,11 +1,11 @@
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
-import type { ActionPreview } from '../../../shared/state/operation.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { removeService as removeDockerService } from '../../core/docker/api/services.ts'
-import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { readDatabaseRecord } from '#shared/databases/databaseStateLabels.ts'
+import type { ActionPreview } from '#shared/state/operation.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { removeService as removeDockerService } from '#core/docker/api/services.ts'
+import { readService, type RawSpec } from '#core/state/read/rawService.ts'
+import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
 import {
   liveTasks,
   formatTaskLocation,
@@ -14,7 +14,7 @@ import {
   previewServiceAction,
 } from './servicePreviewContext.ts'
 import { summarizeSpec } from './specSummary.ts'
-import { defineAction } from '../../core/actions/defineAction.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
 
 export type RemoveAction = ActionOf<'service.remove'>
 

@@ -1,10 +1,10 @@
 // Makes Traefik request the missing certificates of a service again.
-import { AppError } from '../../../shared/errors.ts'
-import { isRetryDue, withCertificateRetry } from '../../../shared/compose/certificateRetry.ts'
-import { defineAction } from '../../core/actions/defineAction.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { RawService } from '../../core/state/read/rawService.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import { isRetryDue, withCertificateRetry } from '#shared/compose/certificateRetry.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { RawService } from '#core/state/read/rawService.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
 import { previewServiceAction } from './servicePreviewContext.ts'
 import { updateServiceSpec } from './updateServiceSpec.ts'
 

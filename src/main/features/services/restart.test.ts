@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
 import { isStoppable } from '../backups/create/backUpVolume.ts'
 import { clientsToStop } from '../databases/databaseClients.ts'
-import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleService } from '../../../testing/state/samples.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleService } from '#testing/state/samples.ts'
 import { restart } from './restart.ts'
 
 let fake: FakeEngine

@@ -1,22 +1,22 @@
 // Restarts a service by replacing every task without changing any settings. Restarting a job runs it once.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { AppError } from '../../../shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
 import {
   hasJobLabel,
   isRunOnce,
   RUN_ONCE_LABEL,
   runsToCompletion,
   type Service,
-} from '../../../shared/model/swarm/service.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { consequence, pluralize } from '../../core/actions/previewText.ts'
-import { formatTimeout, JOB_TIMEOUT_MS } from '../../core/jobs/timeouts.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { type RawService, type RawSpec, readService } from '../../core/state/read/rawService.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+} from '#shared/model/swarm/service.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import { consequence, pluralize } from '#core/actions/previewText.ts'
+import { formatTimeout, JOB_TIMEOUT_MS } from '#core/jobs/timeouts.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { type RawService, type RawSpec, readService } from '#core/state/read/rawService.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
 import { updateServiceSpec } from './updateServiceSpec.ts'
-import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
+import { defineAction, type PreviewBody } from '#core/actions/defineAction.ts'
 import { previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
 import { summarizeSpec } from './specSummary.ts'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { MemorySwarm, specOf } from '../../../testing/engine/memorySwarm.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { previousTaskConstraint } from '../../../shared/swarm/temporaryPin.ts'
+import { MemorySwarm, specOf } from '#testing/engine/memorySwarm.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
+import { previousTaskConstraint } from '#shared/swarm/temporaryPin.ts'
 import { rollbackService } from './rollBack.ts'
 
 const free = (image: string) => specOf('web', { image })

@@ -1,11 +1,11 @@
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { ActionPreview, Consequence } from '../../../shared/state/operation.ts'
-import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionPreview, Consequence } from '#shared/state/operation.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
 import { staleValueError } from './updateServiceSpec.ts'
 import { updateServiceAndStackFile, previewServiceAndStackFile } from './updateServiceAndStackFile.ts'
-import { replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
+import { replicasOf, type RawSpec } from '#core/state/read/rawService.ts'
+import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
 import {
   liveTasks,
   formatTaskLocation,
@@ -14,8 +14,8 @@ import {
 } from './servicePreviewContext.ts'
 import { estimateCapacity } from './estimateCapacity.ts'
 import { summarizeSpec } from './specSummary.ts'
-import { defineAction } from '../../core/actions/defineAction.ts'
-import { isDatabase } from '../../../shared/databases/databasePorts.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
+import { isDatabase } from '#shared/databases/databasePorts.ts'
 
 export type ScaleAction = ActionOf<'service.scale'>
 

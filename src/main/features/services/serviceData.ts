@@ -1,12 +1,12 @@
 // Helpers for the mounts, replicas and nodes that determine where a service's data is.
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { readPorts } from '../../../shared/services/serviceSettings.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { readPorts } from '#shared/services/serviceSettings.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { mountsRecord, type Mounts } from '#core/state/records/mountsRecord.ts'
 import { summarizeSpec } from './specSummary.ts'
-import { constraintFor } from '../../../shared/swarm/nodeIdentity.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
+import { constraintFor } from '#shared/swarm/nodeIdentity.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 

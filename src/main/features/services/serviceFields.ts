@@ -1,12 +1,12 @@
 // Flattens a service spec into fields. Each field has its Compose name and a human-readable value.
-import { mayBeSecret, maskSecrets } from '../../../shared/access/mayBeSecret.ts'
-import { settingKinds } from '../../../shared/services/settingKinds.ts'
-import { settings } from '../../../shared/services/settings.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { formatPreciseBytes, formatDuration } from '../../../shared/text/units.ts'
-import { maskOptionValue } from '../../../shared/storage/volumeOptions.ts'
-import type { Json } from '../../core/compose/buildDeployRequests.ts'
-import type { MountSpec } from '../../../shared/services/dockerSpec.ts'
+import { mayBeSecret, maskSecrets } from '#shared/access/mayBeSecret.ts'
+import { settingKinds } from '#shared/services/settingKinds.ts'
+import { settings } from '#shared/services/settings.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { formatPreciseBytes, formatDuration } from '#shared/text/units.ts'
+import { maskOptionValue } from '#shared/storage/volumeOptions.ts'
+import type { Json } from '#core/compose/buildDeployRequests.ts'
+import type { MountSpec } from '#shared/services/dockerSpec.ts'
 import {
   getPath,
   isRecord,
@@ -16,8 +16,8 @@ import {
   listOf,
   stableStringify,
   withPath,
-} from '../../../shared/util/json.ts'
-import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
+} from '#shared/util/json.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 
 /**
  * A service's fields by name, such as `update_config.parallelism`. In each value, `shown` is the text to

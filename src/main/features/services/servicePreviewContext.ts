@@ -1,16 +1,16 @@
 // Loads the data that the previews of service actions need: the service, its tasks and the cluster state.
-import { listAppReleases, type Release } from '../../../shared/compose/builtImages.ts'
-import { isBuiltImage } from '../../../shared/apps/localImages.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { listTasksOf } from '../../core/state/read/tasksByService.ts'
-import { type RawService, readService } from '../../core/state/read/rawService.ts'
-import { commandLine, type Action } from '../../../shared/actions/index.ts'
-import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
+import { listAppReleases, type Release } from '#shared/compose/builtImages.ts'
+import { isBuiltImage } from '#shared/apps/localImages.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
+import { listTasksOf } from '#core/state/read/tasksByService.ts'
+import { type RawService, readService } from '#core/state/read/rawService.ts'
+import { commandLine, type Action } from '#shared/actions/index.ts'
+import type { ActionContext, PreviewBody } from '#core/actions/defineAction.ts'
 
 export interface ServiceContext {
   readonly service: Service

@@ -1,10 +1,10 @@
 // Extracts the fields that previews need from a raw service spec. Missing fields get Docker's defaults.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import type { ServiceData, TaskNeeds } from '../../../shared/model/swarm/service.ts'
-import { recordOf } from '../../../shared/util/json.ts'
-import { getServiceData, mountsRecord } from '../../core/state/records/mountsRecord.ts'
-import { requirementsRecord } from '../../core/state/records/placementRequirementsRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ServiceData, TaskNeeds } from '#shared/model/swarm/service.ts'
+import { recordOf } from '#shared/util/json.ts'
+import { getServiceData, mountsRecord } from '#core/state/records/mountsRecord.ts'
+import { requirementsRecord } from '#core/state/records/placementRequirementsRecord.ts'
 
 const text = z
   .string()

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { sampleTask } from '../../../testing/state/samples.ts'
+import { sampleTask } from '#testing/state/samples.ts'
 import { restartStuckUpdate } from './stuckUpdate.ts'
 
 const specOf = (Order: string) => ({ UpdateConfig: { Order }, TaskTemplate: { ForceUpdate: 3 } })

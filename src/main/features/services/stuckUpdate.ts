@@ -1,8 +1,8 @@
 // Lets a change to stop-first finish a start-first update that hangs. Swarm would stop the old task and keep the
 // pending one, but its scheduler can abandon a pending task of an older spec (see noSuitableNode in SwarmKit).
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { getSlotKey } from '../../core/state/taskOrder.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { getSlotKey } from '#core/state/taskOrder.ts'
 
 const startsFirst = (spec: ServiceSpec): boolean => spec.UpdateConfig?.Order === 'start-first'
 

@@ -1,20 +1,20 @@
 // The common code of all actions that change a service's settings. It sends the update, tracks its progress,
 // updates the stack file and builds the undo action. See `scale.ts` for the simplest example.
-import type { Action, ActionOf } from '../../../shared/actions/index.ts'
-import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
-import { followUnchanged } from '../../core/actions/watchServiceUpdate.ts'
-import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
+import type { Action, ActionOf } from '#shared/actions/index.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import type { ActionContext, PreviewBody } from '#core/actions/defineAction.ts'
+import { followUnchanged } from '#core/actions/watchServiceUpdate.ts'
+import { imageOf, readService, type RawSpec } from '#core/state/read/rawService.ts'
 import { updateServiceSpec } from './updateServiceSpec.ts'
 import { previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
-import { STACK_IMAGE_LABEL } from '../../../shared/util/dockerLabels.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import { STACK_IMAGE_LABEL } from '#shared/util/dockerLabels.ts'
 import type { PreparedImage } from './changeImage.ts'
 import { forceUpdate, restartStuckUpdate, switchesToStopFirst } from './stuckUpdate.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
 import { hasOutdatedPlacement } from './outdatedPlacement.ts'
 import { toSpecChange } from './proposals.ts'
-import { mayCreateHostFolders } from '../../core/actions/newHostFolder.ts'
+import { mayCreateHostFolders } from '#core/actions/newHostFolder.ts'
 
 type ChangeAction = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
 

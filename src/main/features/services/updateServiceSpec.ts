@@ -1,13 +1,13 @@
 // Reads a service spec, modifies it and writes it back. If someone else updates the service in between,
 // Docker reports "update out of sequence". The spec is then read again and the change is reapplied.
-import { AppError } from '../../../shared/errors.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { updateService } from '../../core/docker/api/services.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { updateService } from '#core/docker/api/services.ts'
 import { getUpdateAuth, registryAuthSourceOf } from '../registries/index.ts'
-import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { recordOf } from '../../../shared/util/json.ts'
-import { MAX_UPDATE_ATTEMPTS, retryOnConflict } from '../../core/docker/retryOnConflict.ts'
-import { LAST_RUN_LABEL } from '../../../shared/model/swarm/service.ts'
+import { imageOf, readService, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
+import { recordOf } from '#shared/util/json.ts'
+import { MAX_UPDATE_ATTEMPTS, retryOnConflict } from '#core/docker/retryOnConflict.ts'
+import { LAST_RUN_LABEL } from '#shared/model/swarm/service.ts'
 import { holdJob } from './holdJob.ts'
 
 export interface SpecChange {

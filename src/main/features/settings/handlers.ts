@@ -1,7 +1,7 @@
-import type { Handlers } from '../../../shared/contract/index.ts'
-import type { AppDeps } from '../../core/deps.ts'
-import type { Lease } from '../../core/store/crossProcessLease.ts'
-import type { Store } from '../../core/store/store.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import type { AppDeps } from '#core/deps.ts'
+import type { Lease } from '#core/store/crossProcessLease.ts'
+import type { Store } from '#core/store/store.ts'
 
 export function appHandlers(
   deps: AppDeps,

@@ -1,6 +1,6 @@
 // Information about this Swarmdeck installation.
-import type { Core } from '../../core/core.ts'
-import type { Lease } from '../../core/store/crossProcessLease.ts'
+import type { Core } from '#core/core.ts'
+import type { Lease } from '#core/store/crossProcessLease.ts'
 import { appHandlers } from './handlers.ts'
 
 interface SettingsFeatureDeps {

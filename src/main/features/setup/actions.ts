@@ -1,7 +1,7 @@
 // Adding and removing servers are actions, so they get a preview, an audit entry and progress tracking.
-import { describeSetupUndo } from '../../../shared/state/describeSetupUndo.ts'
-import { consequence, formatList } from '../../core/actions/previewText.ts'
-import { defineAction } from '../../core/actions/defineAction.ts'
+import { describeSetupUndo } from '#shared/state/describeSetupUndo.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
 import { assertNodesUnused } from './run/assertNodesUnused.ts'
 import { assertSwarmUnused } from './run/assertSwarmUnused.ts'
 import type { RemovalPlan } from './setupRunner.ts'

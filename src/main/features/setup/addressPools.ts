@@ -1,6 +1,6 @@
 // Finds an address pool for the swarm's networks that does not overlap the servers' own networks.
-import type { MachineFacts } from '../../../shared/model/setup/setup.ts'
-import { DEFAULT_POOL, overlap, parseSubnet } from '../../../shared/network/addresses.ts'
+import type { MachineFacts } from '#shared/model/setup/setup.ts'
+import { DEFAULT_POOL, overlap, parseSubnet } from '#shared/network/addresses.ts'
 
 type UsedSubnets = NonNullable<MachineFacts['subnets']>
 

@@ -1,8 +1,8 @@
 import { beforeEach, expect, it, vi } from 'vitest'
-import { errorResponse } from '../../../testing/engine/fakeEngine.ts'
-import type { MachineFinding, Remedy } from '../../../shared/model/setup/setup.ts'
-import { eventually } from '../../../testing/lab/eventually.ts'
-import { fakeProbes, finding, healthyFacts } from '../../../testing/setup/probesFixture.ts'
+import { errorResponse } from '#testing/engine/fakeEngine.ts'
+import type { MachineFinding, Remedy } from '#shared/model/setup/setup.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { fakeProbes, finding, healthyFacts } from '#testing/setup/probesFixture.ts'
 import {
   createDraft,
   createSetupEnv,
@@ -10,7 +10,7 @@ import {
   findStep,
   type FakeSetupApp,
   type SetupTestEnv,
-} from '../../../testing/setup/appFixture.ts'
+} from '#testing/setup/appFixture.ts'
 
 const remedy = (id: string, overrides: Partial<Remedy> = {}): Remedy => ({
   id,

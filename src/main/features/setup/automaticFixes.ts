@@ -7,7 +7,7 @@ import {
   type Remedy,
   type Repair,
   type SetupChoices,
-} from '../../../shared/model/setup/setup.ts'
+} from '#shared/model/setup/setup.ts'
 
 /**
  * Offers only the first fix that Swarmdeck can run, because the fixes for a problem are usually alternatives.

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import type { MachineFacts, MachinePlan, SetupChoices } from '../../../shared/model/setup/setup.ts'
+import type { MachineFacts, MachinePlan, SetupChoices } from '#shared/model/setup/setup.ts'
 import { planSteps } from './plan.ts'
-import { finding, reachProbe, healthyFacts } from '../../../testing/setup/probesFixture.ts'
+import { finding, reachProbe, healthyFacts } from '#testing/setup/probesFixture.ts'
 import { buildRunSpec, recommendationOf, type RunSpecInput } from './buildSwarmConfig.ts'
 import { emptyDocument } from './setupDocument.ts'
 

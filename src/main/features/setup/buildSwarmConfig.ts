@@ -1,7 +1,7 @@
 // Builds the configuration that a setup runs with: each server's role and address, and the swarm options.
 // Settings that the user did not choose get recommended values, based on the server check results.
-import type { MachineFacts, MachineFinding, MachineCheck, Setup } from '../../../shared/model/setup/setup.ts'
-import { getNetworkAddress, isLanAddress } from '../../../shared/network/addresses.ts'
+import type { MachineFacts, MachineFinding, MachineCheck, Setup } from '#shared/model/setup/setup.ts'
+import { getNetworkAddress, isLanAddress } from '#shared/network/addresses.ts'
 import { isRepaired, repairsOf } from './automaticFixes.ts'
 import { planFirewall } from './firewallPlan.ts'
 import { DEFAULT_MTU_BYTES, findReducedMtu } from './overlayOptions.ts'

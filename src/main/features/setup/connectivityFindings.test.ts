@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { reachProbe } from '../../../testing/setup/probesFixture.ts'
+import { reachProbe } from '#testing/setup/probesFixture.ts'
 import { connectivityFindings } from './connectivityFindings.ts'
 
 describe('connectivity findings', () => {

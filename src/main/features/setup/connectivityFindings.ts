@@ -1,6 +1,6 @@
 // Summarizes the results of the port tests as one connectivity finding (passed, warning or blocking) per
 // server.
-import type { MachineFinding, ReachPort, ReachProbe, Remedy } from '../../../shared/model/setup/setup.ts'
+import type { MachineFinding, ReachPort, ReachProbe, Remedy } from '#shared/model/setup/setup.ts'
 
 const blockedPortReasons: Readonly<Record<ReachPort, string>> = {
   manage: 'The server needs this port to join the swarm or to remain a manager.',

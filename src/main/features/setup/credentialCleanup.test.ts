@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest'
-import { createNodeConnectionTable } from '../../core/nodeConnections/nodeConnectionTable.ts'
-import { owners } from '../../core/store/secrets.ts'
+import { createNodeConnectionTable } from '#core/nodeConnections/nodeConnectionTable.ts'
+import { owners } from '#core/store/secrets.ts'
 import {
   createCheckedDraft,
   createSetupEnv,
@@ -8,7 +8,7 @@ import {
   undoSetup,
   type FakeSetupApp,
   type SetupTestEnv,
-} from '../../../testing/setup/appFixture.ts'
+} from '#testing/setup/appFixture.ts'
 
 let env: SetupTestEnv
 let app: FakeSetupApp

@@ -1,9 +1,9 @@
 // When a setup finishes, its passwords and passphrases are deleted, because the saved connections now hold
 // the same credentials. If the user reruns or undoes the setup, the credentials are copied back from those
 // connections.
-import { machineEndpoint, type SetupMachine } from '../../../shared/model/setup/setup.ts'
-import { hopsOf, canReuseSecret } from '../../core/store/endpointSecrets.ts'
-import { owners } from '../../core/store/secrets.ts'
+import { machineEndpoint, type SetupMachine } from '#shared/model/setup/setup.ts'
+import { hopsOf, canReuseSecret } from '#core/store/endpointSecrets.ts'
+import { owners } from '#core/store/secrets.ts'
 import type { SetupDocument } from './setupDocument.ts'
 import type { SetupDeps } from './setupDeps.ts'
 

@@ -1,10 +1,10 @@
 // Extracts the passwords and passphrases from a setup draft and stores them encrypted. They are decrypted
 // only to connect to the servers.
-import { SUDO_HOP, withSecret, type Endpoint } from '../../../shared/model/connection.ts'
-import { machineEndpoint, type SetupChoices, type SetupMachine } from '../../../shared/model/setup/setup.ts'
-import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
-import { hopsOf, listSavedHops, splitEndpoint } from '../../core/store/endpointSecrets.ts'
-import { owners, type Secrets } from '../../core/store/secrets.ts'
+import { SUDO_HOP, withSecret, type Endpoint } from '#shared/model/connection.ts'
+import { machineEndpoint, type SetupChoices, type SetupMachine } from '#shared/model/setup/setup.ts'
+import type { EndpointSecrets } from '#core/store/endpointSecrets.ts'
+import { hopsOf, listSavedHops, splitEndpoint } from '#core/store/endpointSecrets.ts'
+import { owners, type Secrets } from '#core/store/secrets.ts'
 
 export interface SplitChoices {
   /** The user's choices, with every password and passphrase replaced by null. */

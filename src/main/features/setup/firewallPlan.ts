@@ -1,5 +1,5 @@
 // Decides which servers get firewall rules for the swarm ports during a setup.
-import { restrictRemedyId } from '../../../shared/model/setup/setup.ts'
+import { restrictRemedyId } from '#shared/model/setup/setup.ts'
 import { formatScriptCommand, getRestrictCommands, getServerFixId } from '../firewall/index.ts'
 import type { ReadinessInput } from './readiness.ts'
 import type { RunSpec } from './setupDocument.ts'

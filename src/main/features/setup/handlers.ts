@@ -1,4 +1,4 @@
-import type { Handlers } from '../../../shared/contract/index.ts'
+import type { Handlers } from '#shared/contract/index.ts'
 import type { SetupManager } from './setupManager.ts'
 
 export function setupHandlers(setups: SetupManager): Handlers['setup'] {

@@ -1,8 +1,8 @@
 // Sets up servers and joins them to a swarm.
-import type { RunAction } from '../../core/actions/acceptedAction.ts'
-import type { Core } from '../../core/core.ts'
-import { bindTools } from '../../core/actions/defineAction.ts'
-import { resolveJumpHosts } from '../../core/ssh/sshRoute.ts'
+import type { RunAction } from '#core/actions/acceptedAction.ts'
+import type { Core } from '#core/core.ts'
+import { bindTools } from '#core/actions/defineAction.ts'
+import { resolveJumpHosts } from '#core/ssh/sshRoute.ts'
 import { setupHandlers } from './handlers.ts'
 import { createProbes } from './probe/createProbes.ts'
 import type { SetupDeps } from './setupDeps.ts'

@@ -1,5 +1,5 @@
 // Finds the MTU that overlay networks need if they lose large packets with Docker's default.
-import type { MachineCheck } from '../../../shared/model/setup/setup.ts'
+import type { MachineCheck } from '#shared/model/setup/setup.ts'
 import { getInterfaceMtu } from './probe/findings/network.ts'
 
 export const DEFAULT_MTU_BYTES = 1500

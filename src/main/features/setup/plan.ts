@@ -1,15 +1,15 @@
 // Plans the setup steps in display order, with their dependencies and equivalent Docker commands. Join tokens
 // are always masked.
-import { joinCommand, maskedToken } from '../../../shared/actions/cluster.ts'
-import { isPortRestriction, type Repair, type SetupStep } from '../../../shared/model/setup/setup.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
-import { joinHostPort } from '../../core/docker/membership/savedSwarmAddresses.ts'
+import { joinCommand, maskedToken } from '#shared/actions/cluster.ts'
+import { isPortRestriction, type Repair, type SetupStep } from '#shared/model/setup/setup.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { DEFAULT_DATA_PATH_PORT } from '#shared/model/swarm/swarm.ts'
+import { joinHostPort } from '#core/docker/membership/savedSwarmAddresses.ts'
 import { memberNodeId } from './check/existingSwarm.ts'
 import { LEAVE_REMEDY_ID } from './probe/findings/swarmMembership.ts'
 import { allowCommand, restrictCommands } from './firewallPlan.ts'
 import type { RunSpec, MachineSpec } from './setupDocument.ts'
-import { DEFAULT_POOL } from '../../../shared/network/addresses.ts'
+import { DEFAULT_POOL } from '#shared/network/addresses.ts'
 
 export interface PlannedStep extends SetupStep {
   readonly id: string

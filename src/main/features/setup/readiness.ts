@@ -1,5 +1,5 @@
 // Checks whether a setup is ready to run. Each error names the field that the user needs to fix.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type {
   MachineFinding,
   MachineCheck,
@@ -7,7 +7,7 @@ import type {
   Repair,
   SetupChoices,
   SetupMachine,
-} from '../../../shared/model/setup/setup.ts'
+} from '#shared/model/setup/setup.ts'
 import { isRepaired } from './automaticFixes.ts'
 import type { RunSpec, MachineSpec } from './setupDocument.ts'
 

@@ -1,5 +1,5 @@
 // Recommends an odd number of managers and picks the most suitable servers.
-import type { Setup } from '../../../shared/model/setup/setup.ts'
+import type { Setup } from '#shared/model/setup/setup.ts'
 
 export interface Candidate {
   readonly id: string

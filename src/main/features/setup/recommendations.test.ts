@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { MachineFacts } from '../../../shared/model/setup/setup.ts'
+import type { MachineFacts } from '#shared/model/setup/setup.ts'
 import { recommendAddresses } from './buildSwarmConfig.ts'
 import { recommendManagers, type Candidate } from './recommendManagers.ts'
 

@@ -1,5 +1,5 @@
 // Tracks the fixes of a setup that a restart may undo, for the setup's result.
-import { formatList } from '../../core/actions/previewText.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { memberNodeId } from './check/existingSwarm.ts'
 import type { RunContext } from './run/stepHandler.ts'
 import type { RunSpec } from './setupDocument.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { OpenHost } from '../../core/hosts/host.ts'
+import type { OpenHost } from '#core/hosts/host.ts'
 import { MachineHosts } from './serverConnections.ts'
 
 it('uses a one-time code for only one login prompt', async () => {

@@ -1,9 +1,9 @@
 // Keeps the connections to a setup's servers open until the setup finishes, to avoid repeated logins.
-import { AppError } from '../../../shared/errors.ts'
-import type { Endpoint } from '../../../shared/model/connection.ts'
-import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
-import type { Host, OpenHost } from '../../core/hosts/host.ts'
-import type { PromptUser } from '../../core/dockerEndpoints/transportDeps.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Endpoint } from '#shared/model/connection.ts'
+import type { EndpointSecrets } from '#core/store/endpointSecrets.ts'
+import type { Host, OpenHost } from '#core/hosts/host.ts'
+import type { PromptUser } from '#core/dockerEndpoints/transportDeps.ts'
 
 export interface MachineRoute {
   readonly endpoint: Endpoint

@@ -1,6 +1,6 @@
 // Runs the pre-setup checks on a setup's servers, and collects the results for building the setup plan.
-import type { MachineFinding, MachineCheck, Setup } from '../../../shared/model/setup/setup.ts'
-import type { Host } from '../../core/hosts/host.ts'
+import type { MachineFinding, MachineCheck, Setup } from '#shared/model/setup/setup.ts'
+import type { Host } from '#core/hosts/host.ts'
 import { checkManagerAddress, checkMember } from './check/checkAddresses.ts'
 import { MachineChecker } from './check/machineChecker.ts'
 import { readExistingSwarm, type ExistingSwarm } from './check/existingSwarm.ts'

@@ -2,7 +2,7 @@
 // Secrets are stored separately. Server check results are not stored, because they soon become outdated.
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import { setupChoices, swarmOptions, defaultVerifyImage } from '../../../shared/model/setup/setup.ts'
+import { setupChoices, swarmOptions, defaultVerifyImage } from '#shared/model/setup/setup.ts'
 
 /** A server's settings, frozen when the run starts so that a later check cannot change them. */
 export const machineSpec = z.object({

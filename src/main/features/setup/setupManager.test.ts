@@ -1,9 +1,9 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { SshEndpoint } from '../../../shared/model/connection.ts'
-import { setup as setupSchema, setupChoices, type Setup } from '../../../shared/model/setup/setup.ts'
-import { owners } from '../../core/store/secrets.ts'
+import type { SshEndpoint } from '#shared/model/connection.ts'
+import { setup as setupSchema, setupChoices, type Setup } from '#shared/model/setup/setup.ts'
+import { owners } from '#core/store/secrets.ts'
 import {
   caller,
   createCheckedDraft,
@@ -12,7 +12,7 @@ import {
   runSetup,
   sharedLoginMachine,
   type SetupTestEnv,
-} from '../../../testing/setup/appFixture.ts'
+} from '#testing/setup/appFixture.ts'
 import { setupTable } from './setupTable.ts'
 
 let env: SetupTestEnv

@@ -1,13 +1,13 @@
 // The methods that the setup wizard calls to read and edit one setup.
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import {
   machineEndpoint,
   type Setup,
   type SetupMachine,
   type SetupSummary,
-} from '../../../shared/model/setup/setup.ts'
-import { hopsOf } from '../../core/store/endpointSecrets.ts'
-import { owners } from '../../core/store/secrets.ts'
+} from '#shared/model/setup/setup.ts'
+import { hopsOf } from '#core/store/endpointSecrets.ts'
+import { owners } from '#core/store/secrets.ts'
 import { applyChoicesPatch, type ChoicesPatch } from './validateChoices.ts'
 import { listSavedSecrets, saveSecret, saveSecrets, splitChoices } from './draftSecrets.ts'
 import { planSteps } from './plan.ts'

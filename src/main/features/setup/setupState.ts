@@ -1,7 +1,7 @@
 // Reads and writes the stored document of one setup, and tracks whether the setup is running.
-import { AppError } from '../../../shared/errors.ts'
-import { machineEndpoint, type Setup, type SetupMachine } from '../../../shared/model/setup/setup.ts'
-import { hasInstanceExited } from '../../core/store/processInstance.ts'
+import { AppError } from '#shared/errors.ts'
+import { machineEndpoint, type Setup, type SetupMachine } from '#shared/model/setup/setup.ts'
+import { hasInstanceExited } from '#core/store/processInstance.ts'
 import { secretsOf } from './draftSecrets.ts'
 import type { MachineRoute } from './serverConnections.ts'
 import type { SetupDocument } from './setupDocument.ts'

@@ -2,12 +2,12 @@
 // processes may change the rows.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import type { Endpoint } from '../../../shared/model/connection.ts'
-import type { Log } from '../../core/deps.ts'
-import { createNodeConnectionTable } from '../../core/nodeConnections/nodeConnectionTable.ts'
-import { tryParseJson } from '../../core/platform/tryParseJson.ts'
-import { withStoreErrors } from '../../core/store/database.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Endpoint } from '#shared/model/connection.ts'
+import type { Log } from '#core/deps.ts'
+import { createNodeConnectionTable } from '#core/nodeConnections/nodeConnectionTable.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
+import { withStoreErrors } from '#core/store/database.ts'
 import { setupDocument, toStored, type SetupDocument } from './setupDocument.ts'
 
 /** Every method throws AppError `store.failed` on a SQLite error. */

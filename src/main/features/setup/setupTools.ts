@@ -1,4 +1,4 @@
-import type { ActionTools } from '../../core/actions/actionTools.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import type { MachineSetup } from './setupRunner.ts'
 
 export interface SetupTools extends ActionTools {

@@ -1,10 +1,10 @@
 // Checks the rules for a setup draft that the schema cannot express: servers must be unique, references to
 // servers must be valid, and the name must be unused.
-import { AppError } from '../../../shared/errors.ts'
-import { connectionName, type Endpoint } from '../../../shared/model/connection.ts'
-import { machineEndpoint, type SetupChoices } from '../../../shared/model/setup/setup.ts'
-import { imageReference } from '../../../shared/services/serviceSpec.ts'
-import { hopsOf } from '../../core/store/endpointSecrets.ts'
+import { AppError } from '#shared/errors.ts'
+import { connectionName, type Endpoint } from '#shared/model/connection.ts'
+import { machineEndpoint, type SetupChoices } from '#shared/model/setup/setup.ts'
+import { imageReference } from '#shared/services/serviceSpec.ts'
+import { hopsOf } from '#core/store/endpointSecrets.ts'
 
 export type ChoicesPatch = Partial<SetupChoices>
 

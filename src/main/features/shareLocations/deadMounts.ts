@@ -3,7 +3,7 @@
 //
 // The scripts unmount only in their own mount namespace. If Docker's mount disappeared, Docker would give later
 // containers an empty local folder.
-import { shellLine, shellQuote } from '../../../shared/text/shellQuote.ts'
+import { shellLine, shellQuote } from '#shared/text/shellQuote.ts'
 
 /**
  * Prints the device and the mount point of each volume in `names`. Mounts from one server share a connection, so it

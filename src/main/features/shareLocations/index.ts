@@ -1,6 +1,6 @@
 // Keeps each NFS or CIFS volume on one location.
-import { bindTools, defineAction } from '../../core/actions/defineAction.ts'
-import type { Core } from '../../core/core.ts'
+import { bindTools, defineAction } from '#core/actions/defineAction.ts'
+import type { Core } from '#core/core.ts'
 import { listNodeVolumes, type VolumeRelocation } from '../storage/index.ts'
 import { LocationMonitor } from './locationMonitor.ts'
 import { relocateVolumes } from './relocateVolumes.ts'

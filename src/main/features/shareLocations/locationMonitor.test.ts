@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
-import type { ServiceData } from '../../../shared/model/swarm/service.ts'
-import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
-import { clusterHealth } from '../../core/state/health/health.ts'
+import type { ServiceData } from '#shared/model/swarm/service.ts'
+import { sampleNode, sampleService, sampleState } from '#testing/state/samples.ts'
+import { clusterHealth } from '#core/state/health/health.ts'
 import { LocationMonitor } from './locationMonitor.ts'
 
 const external = { written: ['files'], localVolumes: ['files'], hostPaths: [] }

@@ -1,14 +1,14 @@
 // Finds share volumes that point to different locations on different nodes, or elsewhere than their service says.
 // It reads the volumes' options, because the mount table has resolved addresses and lacks unused volumes.
-import { runsToCompletion, volumeNames, type Service } from '../../../shared/model/swarm/service.ts'
-import { locationOf, RELOCATING_LABEL } from '../../../shared/storage/shareLocation.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { Log } from '../../core/deps.ts'
-import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
-import type { ClusterState, SplitShare } from '../../core/state/clusterState.ts'
+import { runsToCompletion, volumeNames, type Service } from '#shared/model/swarm/service.ts'
+import { locationOf, RELOCATING_LABEL } from '#shared/storage/shareLocation.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Log } from '#core/deps.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
+import type { ClusterState, SplitShare } from '#core/state/clusterState.ts'
 import type { VolumeSpec } from '../storage/index.ts'
-import { mayRunWhenStarted } from '../../../shared/swarm/constraintMatch.ts'
+import { mayRunWhenStarted } from '#shared/swarm/constraintMatch.ts'
 
 interface LocationMonitorDeps {
   readonly clusters: () => ReadonlyArray<readonly [connectionId: string, ClusterState]>

@@ -1,17 +1,17 @@
 // Tests, releases and recreates share volumes on one node. Docker unmounts a share before it removes the volume, so
 // the share's files stay.
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { locationOf } from '../../../shared/storage/shareLocation.ts'
-import { volumeKind } from '../../../shared/storage/shareOptions.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { abortAfter, withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { runAsRootIfPossible } from '../../core/hosts/runAsRootIfPossible.ts'
-import { findOfficialHelperImage } from '../../core/images/helperImage.ts'
-import { retry, waitUntil } from '../../core/jobs/waitUntil.ts'
-import { checkShareMounts, SHARE_CHECK_TIMEOUT_MS } from '../../core/state/health/shareMounts.ts'
-import { cleanUpScratch, isScratch } from '../../core/containers/scratchContainers.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { locationOf } from '#shared/storage/shareLocation.ts'
+import { volumeKind } from '#shared/storage/shareOptions.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { abortAfter, withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { runAsRootIfPossible } from '#core/hosts/runAsRootIfPossible.ts'
+import { findOfficialHelperImage } from '#core/images/helperImage.ts'
+import { retry, waitUntil } from '#core/jobs/waitUntil.ts'
+import { checkShareMounts, SHARE_CHECK_TIMEOUT_MS } from '#core/state/health/shareMounts.ts'
+import { cleanUpScratch, isScratch } from '#core/containers/scratchContainers.ts'
 import {
   checkShareMount,
   containerRunner,
@@ -30,7 +30,7 @@ import {
   type RelocationPlan,
 } from './relocationPlan.ts'
 import { assertServerUp, checkContent } from './testLocation.ts'
-import { mayRunWhenStarted } from '../../../shared/swarm/constraintMatch.ts'
+import { mayRunWhenStarted } from '#shared/swarm/constraintMatch.ts'
 
 export const POLL_INTERVAL_MS = 1000
 /** A task that is still mounting from a dead server needs minutes to give up. */

@@ -1,27 +1,22 @@
 // Changes the location of shares through the whole app, on the demo swarm. Each test has its own stack.
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { RELOCATING_LABEL, locationOf } from '../../../shared/storage/shareLocation.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { eventually } from '../../../testing/lab/eventually.ts'
-import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { RELOCATING_LABEL, locationOf } from '#shared/storage/shareLocation.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
 import {
   clientOf,
   planSavedFile,
   runToSuccess,
   serviceVerbs,
-} from '../../../testing/storage/volumeMigrationFixture.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { AllNodeConnections } from '../../core/nodeConnections/nodeConnectionManager.ts'
+} from '#testing/storage/volumeMigrationFixture.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { AllNodeConnections } from '#core/nodeConnections/nodeConnectionManager.ts'
 import { DEMO_DESTINATION } from '../backups/index.ts'
-import {
-  bodiesByPath,
-  errorResponse,
-  fakeEngine,
-  type FakeHandler,
-} from '../../../testing/engine/fakeEngine.ts'
-import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { RUN_ONCE_LABEL, STOPPED_LABEL } from '../../../shared/model/swarm/service.ts'
+import { bodiesByPath, errorResponse, fakeEngine, type FakeHandler } from '#testing/engine/fakeEngine.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { RUN_ONCE_LABEL, STOPPED_LABEL } from '#shared/model/swarm/service.ts'
 
 beforeAll(startFastClock)
 vi.setConfig({ testTimeout: 60_000 })

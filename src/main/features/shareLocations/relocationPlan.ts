@@ -1,28 +1,28 @@
 // Finds the services and nodes that `volume.relocate` affects, and the new options of each volume.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { isStopped } from '../../../shared/model/swarm/stoppedService.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { DataRisk } from '#shared/model/data/dataRisk.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { isStopped } from '#shared/model/swarm/stoppedService.ts'
 import {
   locationOf,
   readUnfinishedMoves,
   splitLocation,
   withLocation,
-} from '../../../shared/storage/shareLocation.ts'
-import { passwordPlaceholder, volumeKind } from '../../../shared/storage/shareOptions.ts'
-import { extractPasswords } from '../../../shared/storage/volumeOptions.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { ActionTools, StackFileRelocation } from '../../core/actions/actionTools.ts'
-import type { ActionContext } from '../../core/actions/defineAction.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { rawService, type RawService } from '../../core/state/read/rawService.ts'
-import { collectFromServices } from '../../core/state/read/rawServices.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { isScratch } from '../../core/containers/scratchContainers.ts'
+} from '#shared/storage/shareLocation.ts'
+import { passwordPlaceholder, volumeKind } from '#shared/storage/shareOptions.ts'
+import { extractPasswords } from '#shared/storage/volumeOptions.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools, StackFileRelocation } from '#core/actions/actionTools.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { rawService, type RawService } from '#core/state/read/rawService.ts'
+import { collectFromServices } from '#core/state/read/rawServices.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
+import { isScratch } from '#core/containers/scratchContainers.ts'
 import { checkReachability } from '../nodes/index.ts'
 import { toSpecChange } from '../services/index.ts'
 import { isStoppable } from '../stacks/index.ts'
@@ -33,8 +33,8 @@ import {
   volumeMounts,
   type VolumeRelocation,
 } from '../storage/index.ts'
-import { type ShareMove } from '../../../shared/model/data/networkShare.ts'
-import { mayRunWhenStarted } from '../../../shared/swarm/constraintMatch.ts'
+import { type ShareMove } from '#shared/model/data/networkShare.ts'
+import { mayRunWhenStarted } from '#shared/swarm/constraintMatch.ts'
 
 export type RelocateAction = ActionOf<'volume.relocate'>
 type Options = Readonly<Record<string, string>>

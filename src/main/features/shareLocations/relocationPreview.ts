@@ -1,6 +1,6 @@
-import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
-import { consequence, formatList } from '../../core/actions/previewText.ts'
-import { joinStackFilePreviews } from '../../core/actions/stackFilePreviews.ts'
+import type { ActionContext, PreviewBody } from '#core/actions/defineAction.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import { joinStackFilePreviews } from '#core/actions/stackFilePreviews.ts'
 import {
   formatHostnames,
   formatUsers,
@@ -8,7 +8,7 @@ import {
   type RelocateAction,
   type RelocationPlan,
 } from './relocationPlan.ts'
-import { maskOptionValue } from '../../../shared/storage/volumeOptions.ts'
+import { maskOptionValue } from '#shared/storage/volumeOptions.ts'
 
 export const describeUnreachable = ({ unreachable }: RelocationPlan): string =>
   `${formatHostnames(unreachable)} cannot be reached and may keep the old volume`

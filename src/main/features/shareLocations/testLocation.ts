@@ -1,6 +1,6 @@
 // Tests a share's new location from one node.
-import { AppError } from '../../../shared/errors.ts'
-import { volumeKind } from '../../../shared/storage/shareOptions.ts'
+import { AppError } from '#shared/errors.ts'
+import { volumeKind } from '#shared/storage/shareOptions.ts'
 import {
   checkShareAccess,
   isServerDown,
@@ -10,7 +10,7 @@ import {
   type RunScript,
 } from '../storage/index.ts'
 import type { PlannedVolume } from './relocationPlan.ts'
-import { GREP_SYSTEM_FOLDERS } from '../../../shared/storage/systemFolders.ts'
+import { GREP_SYSTEM_FOLDERS } from '#shared/storage/systemFolders.ts'
 
 type Options = PlannedVolume['options']
 const EXIT_EMPTY = 3

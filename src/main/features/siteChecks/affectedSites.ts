@@ -1,8 +1,8 @@
 // Decides which sites a deploy must not break, by comparing the services before and after it.
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { hostAndPath } from '../../../shared/network/siteCheckUrls.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { hostAndPath } from '#shared/network/siteCheckUrls.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { isRequested, type ListedSite } from './listSites.ts'
 
 const MAX_SITES = 20

@@ -1,6 +1,6 @@
 // Site checks request URLs that come from service labels. This module blocks loopback, link-local and cloud
 // metadata addresses, so that a label cannot make Swarmdeck access them.
-import { isWithin, parseSocketAddress } from '../../../shared/network/addresses.ts'
+import { isWithin, parseSocketAddress } from '#shared/network/addresses.ts'
 
 const LINK_LOCAL = ['169.254.0.0/16', 'fe80::/10']
 const CLOUD_METADATA = ['100.100.100.200/32', 'fd00:ec2::/32']

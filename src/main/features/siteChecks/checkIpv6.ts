@@ -1,8 +1,8 @@
 // Warns about a site that works over IPv4, but not at the address of its AAAA record.
 import { once } from 'node:events'
 import net from 'node:net'
-import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
+import { MINUTE_MS } from '#shared/util/unitSizes.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 import { isWorking, type ProbeResult } from './probeSite.ts'
 
 const GREETING_TIMEOUT_MS = 3000

@@ -1,13 +1,13 @@
 // Checks the domains that a deploy adds or repeats. A missing DNS record or certificate leaves the deploy unverified, but an app
 // that does not respond to Traefik fails it.
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { listCertifiedDomains } from '../../../shared/compose/certificateRetry.ts'
-import { readRoute } from '../../../shared/compose/projectDomains.ts'
-import { isCheckDisabled } from '../../../shared/network/siteCheckUrls.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { SiteGuard, SiteVerdict } from '../../core/actions/siteCheckAfterDeploy.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { listCertifiedDomains } from '#shared/compose/certificateRetry.ts'
+import { readRoute } from '#shared/compose/projectDomains.ts'
+import { isCheckDisabled } from '#shared/network/siteCheckUrls.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { SiteGuard, SiteVerdict } from '#core/actions/siteCheckAfterDeploy.ts'
 import { listOwnSites } from './affectedSites.ts'
 import { checkSite, NO_HISTORY } from './checkSite.ts'
 import {

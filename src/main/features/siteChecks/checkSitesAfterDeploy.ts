@@ -1,10 +1,10 @@
 // Checks websites before and after a deploy. The deploy fails if a site that worked before no longer works.
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import type { SiteGuard, SiteVerdict } from '../../core/actions/siteCheckAfterDeploy.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { SiteGuard, SiteVerdict } from '#core/actions/siteCheckAfterDeploy.ts'
 import {
   findSuccessor,
   hasRoutingChanged,

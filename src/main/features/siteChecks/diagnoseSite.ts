@@ -1,12 +1,12 @@
 // Turns the result of probing a URL into a diagnosis and a suggested fix.
 import { isIP } from 'node:net'
-import type { SiteCheck } from '../../../shared/model/apps/app.ts'
-import type { RouteProblem } from '../../../shared/network/routeProblems.ts'
-import { formatList } from '../../core/actions/previewText.ts'
+import type { SiteCheck } from '#shared/model/apps/app.ts'
+import type { RouteProblem } from '#shared/network/routeProblems.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { isWorking, portOf, type Certificate, type ProbeResult } from './probeSite.ts'
-import type { Listener } from '../../core/hosts/containerListeners.ts'
-import { isNonPublicAddress } from '../../../shared/network/addresses.ts'
-import { DAY_MS } from '../../../shared/util/unitSizes.ts'
+import type { Listener } from '#core/hosts/containerListeners.ts'
+import { isNonPublicAddress } from '#shared/network/addresses.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
 import { explainDnsChallenge } from './explainDnsChallenge.ts'
 import { getPublicAddress, hasAddress, pickPublicNode, type NodeAddress } from './nodeAddress.ts'
 

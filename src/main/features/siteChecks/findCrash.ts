@@ -1,10 +1,10 @@
 // Finds a service that has started to crash since its update converged. Between two crashes, its task counts as
 // running, and its site may even respond.
-import { runsToCompletion, type Service } from '../../../shared/model/swarm/service.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import { runToEnd, watch } from '../../core/actions/steps.ts'
-import { createBatchReader, watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
+import { runsToCompletion, type Service } from '#shared/model/swarm/service.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import { runToEnd, watch } from '#core/actions/steps.ts'
+import { createBatchReader, watchServiceUpdate } from '#core/actions/watchServiceUpdate.ts'
 
 const TIMEOUT_MS = 120_000
 

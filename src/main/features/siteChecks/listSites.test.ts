@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { sampleService, sampleState } from '../../../testing/state/samples.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { sampleService, sampleState } from '#testing/state/samples.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
 import { listSites, selectProjectSites } from './listSites.ts'
 
 const Args = [

@@ -1,19 +1,19 @@
 // Lists the URLs of a cluster, and decides which of them are checked.
-import { readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
-import { findProxyOf } from '../../../shared/network/findProxyOf.ts'
-import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
-import { isUpdateInProgress, type Service } from '../../../shared/model/swarm/service.ts'
-import { breaksRouter, findRouteProblems, type RouteProblem } from '../../../shared/network/routeProblems.ts'
+import { readCanaryRecord } from '#shared/apps/appStateLabels.ts'
+import { findProxyOf } from '#shared/network/findProxyOf.ts'
+import { DOMAINS_LABEL } from '#shared/compose/projectDomains.ts'
+import { isUpdateInProgress, type Service } from '#shared/model/swarm/service.ts'
+import { breaksRouter, findRouteProblems, type RouteProblem } from '#shared/network/routeProblems.ts'
 import {
   CHECK_LABEL,
   findSiteTargets,
   isCheckDisabled,
   mayHaveSites,
   type SiteTarget,
-} from '../../../shared/network/siteCheckUrls.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { isStopped } from '../../../shared/model/swarm/stoppedService.ts'
+} from '#shared/network/siteCheckUrls.ts'
+import { memoize } from '#shared/util/memoize.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { isStopped } from '#shared/model/swarm/stoppedService.ts'
 
 const MAX_SITES_PER_SERVICE = 20
 const MAX_SITES_PER_CLUSTER = 200

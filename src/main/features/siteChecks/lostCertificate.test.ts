@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { readRouteFacts } from '../../../shared/network/traefikSettings.ts'
-import { byId, taskOf } from '../../../testing/services/swarmFixtures.ts'
-import { sampleService } from '../../../testing/state/samples.ts'
+import { readRouteFacts } from '#shared/network/traefikSettings.ts'
+import { byId, taskOf } from '#testing/services/swarmFixtures.ts'
+import { sampleService } from '#testing/state/samples.ts'
 import { trackCertificate, type CertificateHistory } from './lostCertificate.ts'
 import type { Certificate } from './probeSite.ts'
 

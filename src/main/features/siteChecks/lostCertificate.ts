@@ -1,7 +1,7 @@
 // Decides whether a site has lost its certificate. The periodic checks and the checks of a deploy share this rule.
 import { z } from 'zod'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { findRunningNodes } from '../../core/state/findRunningNodes.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { findRunningNodes } from '#core/state/findRunningNodes.ts'
 import type { ServiceSite } from './listSites.ts'
 import type { ProbeResult } from './probeSite.ts'
 import { readRouterOptions } from './routerOptions.ts'

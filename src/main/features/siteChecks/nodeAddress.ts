@@ -1,4 +1,4 @@
-import { isNonPublicAddress } from '../../../shared/network/addresses.ts'
+import { isNonPublicAddress } from '#shared/network/addresses.ts'
 
 export interface NodeAddress {
   readonly hostname: string

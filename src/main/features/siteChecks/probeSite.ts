@@ -6,9 +6,9 @@ import net from 'node:net'
 import type { Duplex } from 'node:stream'
 import tls, { TLSSocket } from 'node:tls'
 import { z } from 'zod'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { bareHost } from '../../core/dockerEndpoints/endpoint.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { bareHost } from '#core/dockerEndpoints/endpoint.ts'
 import { isBlockedAddress } from './blockedAddress.ts'
 
 const TIMEOUT_MS = 8000

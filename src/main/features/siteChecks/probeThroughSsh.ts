@@ -3,10 +3,10 @@
 import { isIP } from 'node:net'
 import { duplexPair, type Duplex } from 'node:stream'
 import { z } from 'zod'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { bareHost } from '../../core/dockerEndpoints/endpoint.ts'
-import type { Host } from '../../core/hosts/host.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { bareHost } from '#core/dockerEndpoints/endpoint.ts'
+import type { Host } from '#core/hosts/host.ts'
 import { hasResponded, probeSite, resolveLocally, type ProbeOptions, type ProbeResult } from './probeSite.ts'
 
 const LOOKUP_TIMEOUT_MS = 4000

@@ -1,12 +1,7 @@
 // Reads the Traefik labels that explain a site's response.
-import {
-  linkRouters,
-  readDefinitions,
-  splitList,
-  toLocalName,
-} from '../../../shared/network/traefikDefinitions.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import { linkRouters, readDefinitions, splitList, toLocalName } from '#shared/network/traefikDefinitions.ts'
+import { memoize } from '#shared/util/memoize.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import type { ServiceSite } from './listSites.ts'
 import type { ProbeResult } from './probeSite.ts'
 

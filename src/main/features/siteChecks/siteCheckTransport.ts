@@ -2,9 +2,9 @@
 // requests.
 import { isIP } from 'node:net'
 import { probeDemoSite } from '../../../demo/apps.ts'
-import type { Core } from '../../core/core.ts'
-import { bareHost } from '../../core/dockerEndpoints/endpoint.ts'
-import { resolveSshRoute } from '../../core/ssh/sshRoute.ts'
+import type { Core } from '#core/core.ts'
+import { bareHost } from '#core/dockerEndpoints/endpoint.ts'
+import { resolveSshRoute } from '#core/ssh/sshRoute.ts'
 import { failsOverIpv6 } from './checkIpv6.ts'
 import type { CheckTools } from './checkSite.ts'
 import { probeSite, resolveLocally } from './probeSite.ts'

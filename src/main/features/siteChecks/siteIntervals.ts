@@ -1,6 +1,6 @@
 // Turns the results of a site's checks into intervals. Time without an interval was not watched.
 import { z } from 'zod'
-import type { SitePeriod } from '../../../shared/model/apps/site.ts'
+import type { SitePeriod } from '#shared/model/apps/site.ts'
 
 /** A shorter gap is usually a restart of Swarmdeck, or a failure that was not confirmed. */
 const MIN_LISTED_GAP_MS = 60_000

@@ -1,15 +1,15 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
+import { sampleNode, sampleService, sampleState } from '#testing/state/samples.ts'
 import { observeSites } from '../alerts/observeRecovery.ts'
-import { siteFindings } from '../../core/state/health/siteFindings.ts'
+import { siteFindings } from '#core/state/health/siteFindings.ts'
 import { checkSite } from './checkSite.ts'
 import { listSites } from './listSites.ts'
 import type { CertificateHistory } from './lostCertificate.ts'
 import type { ProbeResult } from './probeSite.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
 import { addInterval, type SiteInterval } from './siteIntervals.ts'
-import { readRouteFacts } from '../../../shared/network/traefikSettings.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
+import { readRouteFacts } from '#shared/network/traefikSettings.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 
 const { signal } = new AbortController()
 /** This address belongs to no node, which simulates a load balancer in front of the swarm. */

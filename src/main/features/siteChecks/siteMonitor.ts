@@ -1,9 +1,9 @@
 // Checks the websites of one cluster periodically, and confirms each failure before reporting it.
 import { isDeepStrictEqual } from 'node:util'
-import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { Semaphore } from '../../core/jobs/semaphore.ts'
+import type { MonitoredSite } from '#shared/model/apps/site.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
 import type { SiteHistory, SiteResult } from './checkSite.ts'
 import { describeProblem } from './diagnoseSite.ts'
 import { isRequested, type ListedSite } from './listSites.ts'

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest'
-import type { HandlerContext } from '../../../shared/contract/index.ts'
-import { sampleService, sampleState } from '../../../testing/state/samples.ts'
-import { stub } from '../../../testing/stub.ts'
-import { openMemoryDatabase } from '../../core/store/database.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
+import { sampleService, sampleState } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
 import { listSites } from './listSites.ts'
 import { createSiteUptime } from './siteUptime.ts'
 

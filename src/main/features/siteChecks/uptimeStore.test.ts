@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { DAY_MS } from '../../../shared/util/unitSizes.ts'
-import { openMemoryDatabase } from '../../core/store/database.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
 import { listPeriods } from './siteIntervals.ts'
 import { createUptimeStore } from './uptimeStore.ts'
 

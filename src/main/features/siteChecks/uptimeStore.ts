@@ -2,9 +2,9 @@
 // as quickly as any other.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { UPTIME_DAYS, type SiteUptime } from '../../../shared/model/apps/site.ts'
-import { DAY_MS } from '../../../shared/util/unitSizes.ts'
-import { withStoreErrors } from '../../core/store/database.ts'
+import { UPTIME_DAYS, type SiteUptime } from '#shared/model/apps/site.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
+import { withStoreErrors } from '#core/store/database.ts'
 import { addInterval, siteInterval, type SiteInterval } from './siteIntervals.ts'
 
 const RETENTION_DAYS = 400

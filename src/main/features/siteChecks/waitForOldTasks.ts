@@ -1,7 +1,7 @@
 // After a start-first update, an old task runs until it exits or is killed. Its response proves nothing about the new
 // version, so a site check first waits until no request can reach it.
-import { DEFAULT_STOP_GRACE_MS, type Service } from '../../../shared/model/swarm/service.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { DEFAULT_STOP_GRACE_MS, type Service } from '#shared/model/swarm/service.ts'
+import { pause } from '#shared/util/pause.ts'
 import type { DeployView } from './affectedSites.ts'
 
 /** Covers the time that Traefik needs to list the services and to build its routes. */

@@ -1,6 +1,6 @@
 // A stack that the Docker CLI deployed: the lines to commit, its export, and its adoption.
 import { expect, test, vi } from 'vitest'
-import { startSharedSwarm } from '../../../testing/stacks/sharedSwarm.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 

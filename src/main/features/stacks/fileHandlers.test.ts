@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { revisionFixture } from '../../../testing/stacks/revisionFixture.ts'
+import { revisionFixture } from '#testing/stacks/revisionFixture.ts'
 import { stackFileHandlers } from './fileHandlers.ts'
-import { stub } from '../../../testing/stub.ts'
-import type { Clusters } from '../../core/state/clusters.ts'
-import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { stub } from '#testing/stub.ts'
+import type { Clusters } from '#core/state/clusters.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
 import type { StackTools } from './plan/stackTools.ts'
 
 it('uses the last deploy’s variables without revealing their secrets', async () => {

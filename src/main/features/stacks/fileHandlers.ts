@@ -1,8 +1,8 @@
 // Imports stack files from a folder or from Git, and adapts them for Swarm.
-import type { Handlers } from '../../../shared/contract/index.ts'
-import { loadStack } from '../../core/compose/loadStack.ts'
-import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
-import type { ComposeProblem, StackRevision, StackSource } from '../../../shared/model/swarm/stack.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
+import type { ComposeProblem, StackRevision, StackSource } from '#shared/model/swarm/stack.ts'
 import { readRepository } from './files/readRepository.ts'
 import { readStackFolder, readComposeFiles } from './files/readStackFolder.ts'
 import { readRevisions } from './revisions/describeRevisions.ts'
@@ -17,9 +17,9 @@ import {
   NAMED_OVERRIDE_CHOICE,
   OVERRIDE_CHOICE,
   readProjectRecord,
-} from '../../../shared/compose/projectRecord.ts'
-import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
-import type { Clusters } from '../../core/state/clusters.ts'
+} from '#shared/compose/projectRecord.ts'
+import { getCapabilities } from '#shared/swarm/capabilities.ts'
+import type { Clusters } from '#core/state/clusters.ts'
 import { withoutBuildNames } from './files/builtImages.ts'
 import { mergeStackFiles } from './files/mergeStackFiles.ts'
 import { readLatestCommands, translateProject } from './files/translateProject.ts'

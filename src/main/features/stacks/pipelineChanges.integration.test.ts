@@ -1,8 +1,8 @@
 // A person changes a stack that a pipeline has deployed.
 import { beforeAll, expect, test } from 'vitest'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { startSharedSwarm } from '../../../testing/stacks/sharedSwarm.ts'
-import { testPipeline } from '../../../testing/stacks/testPipeline.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
+import { testPipeline } from '#testing/stacks/testPipeline.ts'
 
 beforeAll(startFastClock)
 

@@ -1,10 +1,10 @@
 // A pipeline has no saved data, so its rollback depends on the values in the swarm's records.
 import { beforeAll, expect, test } from 'vitest'
-import { getPath } from '../../../shared/util/json.ts'
-import { engineAt } from '../../../testing/engine/fakeEngine.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { startSharedSwarm } from '../../../testing/stacks/sharedSwarm.ts'
-import { testPipeline } from '../../../testing/stacks/testPipeline.ts'
+import { getPath } from '#shared/util/json.ts'
+import { engineAt } from '#testing/engine/fakeEngine.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
+import { testPipeline } from '#testing/stacks/testPipeline.ts'
 
 beforeAll(startFastClock)
 

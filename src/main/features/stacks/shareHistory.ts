@@ -1,6 +1,6 @@
 // Turns the stack history in the swarm on or off, for every installation.
-import { defineAction } from '../../core/actions/defineAction.ts'
-import { consequence } from '../../core/actions/previewText.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
+import { consequence } from '#core/actions/previewText.ts'
 import type { StackActionTools } from './plan/stackActionTools.ts'
 
 export const shareHistory = defineAction<'swarm.shareHistory', StackActionTools>({

@@ -1,6 +1,6 @@
 import { beforeAll, test } from 'vitest'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { runDemoSequence } from '../../../testing/stacks/teamModel/runSequence.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { runDemoSequence } from '#testing/stacks/teamModel/runSequence.ts'
 
 beforeAll(startFastClock)
 

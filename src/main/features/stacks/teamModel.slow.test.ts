@@ -1,7 +1,7 @@
 // To repeat one sequence, pass `-t 'seed 102$'`.
 import { beforeAll, test } from 'vitest'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { runDemoSequence } from '../../../testing/stacks/teamModel/runSequence.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { runDemoSequence } from '#testing/stacks/teamModel/runSequence.ts'
 
 beforeAll(startFastClock)
 

@@ -1,4 +1,4 @@
-import { defineAction } from '../../core/actions/defineAction.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
 import { createVolumes, previewCreate } from './volumes/createVolume.ts'
 import { migrateVolume } from './migration/migrateVolume.ts'
 import { previewMigration } from './migration/migrationPreview.ts'

@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { runToEnd } from '../../core/actions/steps.ts'
-import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { runToEnd } from '#core/actions/steps.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
 import { returnToNode } from './stopServices.ts'
 
 const pin = { id: 'web', name: 'web', nodes: ['one'], constraints: ['node.id==one'] }

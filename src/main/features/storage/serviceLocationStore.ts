@@ -2,9 +2,9 @@
 // temporary constraints that keep a service on those nodes.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import type { Pin } from '../../core/actions/actionTools.ts'
-import { withStoreErrors } from '../../core/store/database.ts'
-import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
+import type { Pin } from '#core/actions/actionTools.ts'
+import { withStoreErrors } from '#core/store/database.ts'
+import { hasInstanceExited, createInstanceId } from '#core/store/processInstance.ts'
 
 /**
  * The nodes that a service was running on when Swarmdeck last changed it. Docker records this only in the

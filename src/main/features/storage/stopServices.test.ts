@@ -1,8 +1,8 @@
 // A service that loses its temporary constraint starts on node3, which lacks its data.
 import { beforeEach, describe, expect, it } from 'vitest'
 import { DockerApiError } from '../../../demo/dockerApiError.ts'
-import { folder, MemorySwarm, volume } from '../../../testing/engine/memorySwarm.ts'
-import { runSteps, runToEnd, type Step } from '../../core/actions/steps.ts'
+import { folder, MemorySwarm, volume } from '#testing/engine/memorySwarm.ts'
+import { runSteps, runToEnd, type Step } from '#core/actions/steps.ts'
 import { ServiceWrites } from '../operations/serviceWrites.ts'
 import { createPreflightContext, runPreflight } from '../preflight/index.ts'
 import { updateServiceSpec } from '../services/index.ts'

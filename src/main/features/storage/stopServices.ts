@@ -1,14 +1,14 @@
 // Steps that temporarily stop a service and restart it on the nodes that have its data.
-import { AppError } from '../../../shared/errors.ts'
-import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import { formatList } from '../../core/actions/previewText.ts'
-import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
-import { retryRequest } from '../../core/actions/retryRequest.ts'
-import { watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { isNotFound } from '../../core/docker/notFound.ts'
-import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import type { ReplicaJournal, Pin, PinJournal } from '../../core/actions/actionTools.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { watchServiceUpdate } from '#core/actions/watchServiceUpdate.ts'
+import { retryRequest } from '#core/actions/retryRequest.ts'
+import { watch, type StepProgress, type Outcome, type Step } from '#core/actions/steps.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { isNotFound } from '#core/docker/notFound.ts'
+import { readService, replicasOf, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
+import type { ReplicaJournal, Pin, PinJournal } from '#core/actions/actionTools.ts'
 import {
   updateServiceSpec,
   dataLeftBehindError,
@@ -18,9 +18,9 @@ import {
   summarizeSpec,
 } from '../services/index.ts'
 import { addPin, checkPin, pinService, removePin, removePinCommand } from './temporaryConstraints.ts'
-import { pollAttempts } from '../../core/jobs/waitUntil.ts'
-import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
-import { localData } from '../../../shared/model/swarm/service.ts'
+import { pollAttempts } from '#core/jobs/waitUntil.ts'
+import { isStoppedSpec } from '#core/state/read/stoppedSpec.ts'
+import { localData } from '#shared/model/swarm/service.ts'
 
 const POLL_INTERVAL_MS = 500
 const START_TIMEOUT_MS = 180_000

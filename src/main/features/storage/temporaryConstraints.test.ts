@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { sampleNode } from '../../../testing/state/samples.ts'
-import { stub } from '../../../testing/stub.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
 import { checkPin } from './temporaryConstraints.ts'
 
 test.each([

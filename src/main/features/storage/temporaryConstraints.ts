@@ -1,14 +1,14 @@
 // A pin is a temporary placement constraint. While a service's tasks are replaced, the pin keeps the service
 // on the nodes that have its data. Adding or removing a pin restarts no tasks, because Swarm ignores a
 // placement change if the task's node still qualifies (see IsTaskDirty in SwarmKit).
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { textOf } from '../../../shared/util/json.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { isNotFound, orNull } from '../../core/docker/notFound.ts'
-import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import type { Pin, PinJournal } from '../../core/actions/actionTools.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { textOf } from '#shared/util/json.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { isNotFound, orNull } from '#core/docker/notFound.ts'
+import { readService, replicasOf, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
+import type { Pin, PinJournal } from '#core/actions/actionTools.ts'
 import {
   isPreviousTaskConstraint,
   splitUpdatePin,
@@ -16,10 +16,10 @@ import {
   updateServiceSpec,
   readMountedTasks,
 } from '../services/index.ts'
-import { isTimer } from '../../../shared/services/taskExits.ts'
-import { findBlamedTask } from '../../core/state/health/pausedUpdate.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { isPausedByCancellation } from '../../core/actions/serviceConvergence.ts'
+import { isTimer } from '#shared/services/taskExits.ts'
+import { findBlamedTask } from '#core/state/health/pausedUpdate.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
+import { isPausedByCancellation } from '#core/actions/serviceConvergence.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 

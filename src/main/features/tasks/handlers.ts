@@ -1,9 +1,9 @@
 // Task data comes from a manager, and container data from the task's node.
 import { z } from 'zod'
-import type { Handlers } from '../../../shared/contract/index.ts'
-import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
-import { inspectContainer } from '../../core/docker/api/containers.ts'
-import { maskSharePasswords } from '../../core/state/maskSharePasswords.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import { list, parseRecord, text } from '#core/docker/fieldSchemas.ts'
+import { inspectContainer } from '#core/docker/api/containers.ts'
+import { maskSharePasswords } from '#core/state/maskSharePasswords.ts'
 import { listProcesses } from './processes.ts'
 import {
   explainMissingContainer,

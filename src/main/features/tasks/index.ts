@@ -1,5 +1,5 @@
 // Inspects and replaces tasks.
-import type { Core } from '../../core/core.ts'
+import type { Core } from '#core/core.ts'
 import { tasksHandlers } from './handlers.ts'
 import { taskActions } from './actions.ts'
 

@@ -1,9 +1,9 @@
 // Docker lists a container's processes with the host's `ps`. The BusyBox version supports only a few columns.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import type { ContainerProcess } from '../../../shared/model/containers/process.ts'
-import { parseRecord } from '../../core/docker/fieldSchemas.ts'
-import { listContainerProcesses } from '../../core/docker/api/containers.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ContainerProcess } from '#shared/model/containers/process.ts'
+import { parseRecord } from '#core/docker/fieldSchemas.ts'
+import { listContainerProcesses } from '#core/docker/api/containers.ts'
 import type { TaskContainer } from './taskContainer.ts'
 
 const columns = '-eo pid,uid,rss,etimes,cputime,args'

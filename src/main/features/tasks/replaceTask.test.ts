@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { rawSpec } from '../../core/state/read/rawService.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { rawSpec } from '#core/state/read/rawService.ts'
 import type { ServiceContext } from '../services/servicePreviewContext.ts'
-import { byId, nodeOf, serviceOf, taskOf } from '../../../testing/services/swarmFixtures.ts'
+import { byId, nodeOf, serviceOf, taskOf } from '#testing/services/swarmFixtures.ts'
 import { previewReplacement } from './replaceTask.ts'
 
 function createContext(service: Service, template: Record<string, unknown> = {}): ServiceContext {

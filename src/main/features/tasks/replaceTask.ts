@@ -1,19 +1,19 @@
 // Swarm has no API for replacing a single task. Instead, the container is stopped on its node, and Swarm starts
 // a new task in the same slot according to the restart policy.
 import { z } from 'zod'
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
-import { writtenLocalData, type Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
-import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { consequence, formatList } from '../../core/actions/previewText.ts'
-import { defineAction, type ActionContext, type PreviewBody } from '../../core/actions/defineAction.ts'
-import { readTasks } from '../../core/actions/readTasks.ts'
-import type { ProgressPoller } from '../../core/actions/progressPoller.ts'
-import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { eligibleNodes } from '#shared/swarm/constraintMatch.ts'
+import { writtenLocalData, type Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import type { AcceptedAction, StepTools } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import { defineAction, type ActionContext, type PreviewBody } from '#core/actions/defineAction.ts'
+import { readTasks } from '#core/actions/readTasks.ts'
+import type { ProgressPoller } from '#core/actions/progressPoller.ts'
+import { runSteps, watch, type Step } from '#core/actions/steps.ts'
 import {
   liveTasks,
   loadServiceContext,
@@ -21,8 +21,8 @@ import {
   summarizeSpec,
   type ServiceContext,
 } from '../services/index.ts'
-import { controlContainer } from '../../core/docker/api/containers.ts'
-import type { Engine } from '../../core/docker/engine.ts'
+import { controlContainer } from '#core/docker/api/containers.ts'
+import type { Engine } from '#core/docker/engine.ts'
 
 type ReplaceAction = ActionOf<'task.replace'>
 

@@ -1,14 +1,14 @@
 // Looks up a task on a manager, then connects to the Docker Engine on the node that has its container.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { flag, parseRecord } from '../../core/docker/fieldSchemas.ts'
-import { inspectContainer } from '../../core/docker/api/containers.ts'
-import { isNotFound } from '../../core/docker/notFound.ts'
-import { inspectTask } from '../../core/docker/api/services.ts'
-import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { normalizeTask } from '../../core/state/records/taskRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { flag, parseRecord } from '#core/docker/fieldSchemas.ts'
+import { inspectContainer } from '#core/docker/api/containers.ts'
+import { isNotFound } from '#core/docker/notFound.ts'
+import { inspectTask } from '#core/docker/api/services.ts'
+import type { NodeConnections } from '#core/nodeConnections/nodeConnections.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { normalizeTask } from '#core/state/records/taskRecord.ts'
 
 export interface TaskContainerDeps {
   readonly clusters: {

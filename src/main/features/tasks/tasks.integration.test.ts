@@ -1,10 +1,10 @@
 // Runs against the demo engine.
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import type { HandlerContext } from '../../../shared/contract/index.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import type { App } from '../../app.ts'
-import * as containerExec from '../../core/docker/containerExec.ts'
-import { testApp } from '../../../testing/appFixture.ts'
+import * as containerExec from '#core/docker/containerExec.ts'
+import { testApp } from '#testing/appFixture.ts'
 
 const context: HandlerContext = {
   signal: new AbortController().signal,

@@ -1,6 +1,6 @@
 // A terminal backend that runs its shell in a debug container. Each backend starts one shell.
-import { toAppError } from '../../core/docker/toAppError.ts'
-import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
 import { startDebugContainer } from './debugContainer.ts'
 import {
   assertCapacity,

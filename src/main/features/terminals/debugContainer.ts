@@ -3,13 +3,13 @@
 // The shell cannot be the main process: with a TTY, Docker ignores StdinOnce and leaves stdin open.
 import { Duplex } from 'node:stream'
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { parseRecord } from '../../core/docker/fieldSchemas.ts'
-import { inspectContainer, controlContainer } from '../../core/docker/api/containers.ts'
-import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { createHelper } from '../../core/containers/startHelper.ts'
+import { AppError } from '#shared/errors.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { parseRecord } from '#core/docker/fieldSchemas.ts'
+import { inspectContainer, controlContainer } from '#core/docker/api/containers.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
+import { createHelper } from '#core/containers/startHelper.ts'
 
 export interface DebugContainer {
   readonly id: string

@@ -1,4 +1,4 @@
-import type { Handlers } from '../../../shared/contract/index.ts'
+import type { Handlers } from '#shared/contract/index.ts'
 import type { Terminals } from './terminals.ts'
 
 export function terminalsHandlers(terminals: Terminals): Handlers['terminals'] {

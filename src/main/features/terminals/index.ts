@@ -1,8 +1,8 @@
 // Provides interactive terminals in containers and on nodes.
-import type { Caller } from '../../../shared/contract/index.ts'
-import { terminalResources, terminalRole } from '../../../shared/contract/terminals.ts'
-import type { Core } from '../../core/core.ts'
-import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import { terminalResources, terminalRole } from '#shared/contract/terminals.ts'
+import type { Core } from '#core/core.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
 import { terminalsHandlers } from './handlers.ts'
 import { Terminals, type TaskCommand } from './terminals.ts'
 

@@ -1,8 +1,8 @@
 // Tests that `runCommand` never mistakes a lost connection for the end of a command.
 import { Readable } from 'node:stream'
 import { expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type { Engine } from '../../core/docker/engine.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { runCommand } from './runCommand.ts'
 
 type Callback = (error: Error | null, response?: unknown) => void

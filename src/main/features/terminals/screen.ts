@@ -1,8 +1,8 @@
 // A headless terminal that holds the screen and scrollback in the main process, so that a client can attach later.
 import { SerializeAddon } from '@xterm/addon-serialize/lib/addon-serialize.mjs'
 import { Terminal } from '@xterm/headless/lib-headless/xterm-headless.mjs'
-import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import type { TerminalSize } from '#shared/model/containers/terminal.ts'
+import { pause } from '#shared/util/pause.ts'
 
 const SCROLLBACK_LINES = 5000
 /**

@@ -2,17 +2,17 @@
 // previous output.
 import { randomBytes } from 'node:crypto'
 import { StringDecoder } from 'node:string_decoder'
-import { AppError } from '../../../shared/errors.ts'
-import type { TerminalSize, TerminalState } from '../../../shared/model/containers/terminal.ts'
-import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellHandshake.ts'
-import { shellWords } from '../../../shared/text/shellWords.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
-import { isNotFound } from '../../core/docker/notFound.ts'
+import { AppError } from '#shared/errors.ts'
+import type { TerminalSize, TerminalState } from '#shared/model/containers/terminal.ts'
+import { SHELL_HANDSHAKE_OSC } from '#shared/text/shellHandshake.ts'
+import { shellWords } from '#shared/text/shellWords.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import { isNotFound } from '#core/docker/notFound.ts'
 import type { TerminalBackend, Pty } from './terminalBackend.ts'
 import { Screen, type ScreenItem } from './screen.ts'
 import { parseHandshake, type ShellInfo } from './shellScripts.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { abortAfter, waitAtMost } from '../../../shared/util/withTimeout.ts'
+import { pause } from '#shared/util/pause.ts'
+import { abortAfter, waitAtMost } from '#shared/util/withTimeout.ts'
 
 /** The remote stream is paused when more UTF-16 code units than this are waiting to be rendered. */
 const MAX_UNRENDERED_CHARS = 256 * 1024

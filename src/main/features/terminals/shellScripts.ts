@@ -1,9 +1,9 @@
 // Scripts that start, inspect and stop a terminal's shell. They use only POSIX sh, so they work in minimal containers.
 // The user's login shell parses the start script first. To work in any login shell, the script must be a single
 // line without single quotes or `!`.
-import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
-import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellHandshake.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import type { TerminalSize } from '#shared/model/containers/terminal.ts'
+import { SHELL_HANDSHAKE_OSC } from '#shared/text/shellHandshake.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 
 /**
  * The details that a shell reports at startup. The shell sends them in the handshake, which is a hidden

@@ -1,14 +1,14 @@
 // Terminal backends for containers and nodes. Each starts a shell with a TTY and runs helper scripts to manage it.
 import type { Duplex } from 'node:stream'
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
-import { inspectRawExec } from '../../core/docker/api/containers.ts'
-import { isNotFound } from '../../core/docker/notFound.ts'
+import { AppError } from '#shared/errors.ts'
+import type { TerminalSize } from '#shared/model/containers/terminal.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import { inspectRawExec } from '#core/docker/api/containers.ts'
+import { isNotFound } from '#core/docker/notFound.ts'
 import {
   busyScript,
   hangUpScript,
@@ -17,7 +17,7 @@ import {
   getStartArgs,
   type ShellInfo,
 } from './shellScripts.ts'
-import { SESSION_LIMIT_HINT } from '../../core/docker/transport/transportAgent.ts'
+import { SESSION_LIMIT_HINT } from '#core/docker/transport/transportAgent.ts'
 
 export interface Pty {
   /**

@@ -1,10 +1,10 @@
 // Tests task terminals through the app's handlers, against the demo engine.
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import type { HandlerContext } from '../../../shared/contract/index.ts'
-import type { Terminal } from '../../../shared/model/containers/terminal.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import type { HandlerContext } from '#shared/contract/index.ts'
+import type { Terminal } from '#shared/model/containers/terminal.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import type { App } from '../../app.ts'
-import { testApp } from '../../../testing/appFixture.ts'
+import { testApp } from '#testing/appFixture.ts'
 
 const context: HandlerContext = {
   signal: new AbortController().signal,

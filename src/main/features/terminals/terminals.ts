@@ -1,27 +1,27 @@
 // Manages the terminals of all connections. Terminals survive page reloads and are closed at shutdown.
 import { randomUUID } from 'node:crypto'
-import { AppError, assertNever } from '../../../shared/errors.ts'
-import type { Caller } from '../../../shared/contract/index.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import { AppError, assertNever } from '#shared/errors.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import {
   isDebugTarget,
   type Terminal,
   type TerminalSize,
   type TerminalTarget,
-} from '../../../shared/model/containers/terminal.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
-import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { SessionRegistry, type SessionRegistryDeps } from '../../core/state/sessionRegistry.ts'
-import { findCurrentTask } from '../../core/state/findCurrentTask.ts'
+} from '#shared/model/containers/terminal.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
+import type { NodeConnections } from '#core/nodeConnections/nodeConnections.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { SessionRegistry, type SessionRegistryDeps } from '#core/state/sessionRegistry.ts'
+import { findCurrentTask } from '#core/state/findCurrentTask.ts'
 import { createDebugBackend } from './debugBackend.ts'
 import { createContainerBackend, createNodeBackend, type TerminalBackend } from './terminalBackend.ts'
 import { runCommand, type CommandOptions, type CommandOutcome } from './runCommand.ts'
 import type { ScreenItem } from './screen.ts'
 import type { Session } from './session.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 
 export interface TerminalsDeps extends SessionRegistryDeps {
   readonly clusters: SessionRegistryDeps['clusters'] & {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
+import { sampleConnection, sampleOperation } from '#testing/shared/samples.ts'
 import type { WebHost } from '../webServer.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 
 const preview = { title: 'Drain node3?', intro: '', consequences: [], commands: [], confirm: 'Drain node3' }
 const previewDefaults = { destructive: false, typedName: null, note: null, asOf: '2026-01-01T00:00:00.000Z' }

@@ -1,10 +1,10 @@
 import { beforeAll, expect, it, onTestFinished } from 'vitest'
-import { contract } from '../../../shared/contract/index.ts'
-import { personDraft } from '../../../shared/model/person.ts'
-import { localClient } from '../../../shared/rpc/localClient.ts'
-import { testApp } from '../../../testing/appFixture.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import { contract } from '#shared/contract/index.ts'
+import { personDraft } from '#shared/model/person.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

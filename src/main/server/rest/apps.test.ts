@@ -1,8 +1,8 @@
 // Tests how each app route converts its request body to an action.
 import { afterEach, expect, it } from 'vitest'
-import type { Client } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { sampleOperation } from '../../../testing/shared/samples.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { sampleOperation } from '#testing/shared/samples.ts'
 import { routes } from './routes.ts'
 
 const shop = {

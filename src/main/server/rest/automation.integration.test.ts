@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { App } from '../../app.ts'
-import { testApp } from '../../../testing/appFixture.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 import type { WebHost } from '../webServer.ts'
 
 let app: App

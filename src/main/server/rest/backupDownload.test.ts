@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import { toPieces } from '../../core/downloads/toPieces.ts'
+import { AppError } from '#shared/errors.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
+import { toPieces } from '#core/downloads/toPieces.ts'
 
 async function download(bytes: number, fails: boolean) {
   async function* read(): AsyncGenerator<Uint8Array> {

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { App } from '../../app.ts'
-import { testApp } from '../../../testing/appFixture.ts'
-import { startFakeBucket } from '../../../testing/backups/bucketFixture.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { startFakeBucket } from '#testing/backups/bucketFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 import type { WebHost } from '../webServer.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'rest-backups-'))

@@ -1,9 +1,9 @@
 // Tests the init, join, leave, unlock and join token routes over HTTP, with stub handlers.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { AppError, type ErrorCode } from '../../../shared/errors.ts'
-import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
+import { sampleConnection, sampleOperation } from '#testing/shared/samples.ts'
 import type { WebHost } from '../webServer.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 
 const joinToken = 'SWMTKN-1-0c913qln9zk116q6ai05mqwvcac0rp0s4ij2nddmd67745utsh-2qbr4ca7gvgxxt7tuc625zz3e'
 const unlockKey = 'SWMKEY-1-7c37Cc8654o6p38HnroywCi19pllOnGtbdZEgtKxZu8'

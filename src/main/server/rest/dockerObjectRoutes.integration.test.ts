@@ -3,9 +3,9 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
 import type { App } from '../../app.ts'
-import { testApp } from '../../../testing/appFixture.ts'
-import { createAuthority } from '../../../testing/apps/testCertificates.ts'
-import * as secretValues from '../../core/containers/readSecretValues.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { createAuthority } from '#testing/apps/testCertificates.ts'
+import * as secretValues from '#core/containers/readSecretValues.ts'
 import { startWebHost, type WebHost } from '../webServer.ts'
 import { VALUE_NOT_SAVED } from '../../features/secrets/secretOrConfigValue.ts'
 

@@ -1,14 +1,14 @@
 // Tests running commands in containers through the REST API, on the demo swarm. It covers the results and
 // the permissions to run and view commands.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { contract, type Client } from '../../../shared/contract/index.ts'
-import { commandResults, operation, type Operation } from '../../../shared/state/operation.ts'
-import { personDraft, type PersonDraft } from '../../../shared/model/person.ts'
-import { localClient } from '../../../shared/rpc/localClient.ts'
-import { testApp, type TestApp } from '../../../testing/appFixture.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { contract, type Client } from '#shared/contract/index.ts'
+import { commandResults, operation, type Operation } from '#shared/state/operation.ts'
+import { personDraft, type PersonDraft } from '#shared/model/person.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { testApp, type TestApp } from '#testing/appFixture.ts'
 import type { WebHost } from '../webServer.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 
 type Exec = Extract<ActionInput, { kind: 'service.exec' }>
 

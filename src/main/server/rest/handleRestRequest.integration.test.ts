@@ -2,10 +2,10 @@
 import { request as httpRequest } from 'node:http'
 import { connect } from 'node:net'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { sampleConnection, sampleOperation, sampleService } from '../../../testing/shared/samples.ts'
+import { AppError } from '#shared/errors.ts'
+import { sampleConnection, sampleOperation, sampleService } from '#testing/shared/samples.ts'
 import type { WebHost } from '../webServer.ts'
-import { sendRequest, startTestHost, token } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost, token } from '#testing/server/webHostFixture.ts'
 
 type Calls = { method: string; input: unknown; via: string; signal: AbortSignal }[]
 const calls: Calls = []

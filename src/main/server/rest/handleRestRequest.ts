@@ -1,11 +1,11 @@
 // Finds the route for a REST request, runs it and sends the response. `webServer.ts` has already checked the
 // token and the Host and Origin headers.
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Client } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { asAppError } from '../../../shared/rpc/dispatch.ts'
-import { recordOf, textOf } from '../../../shared/util/json.ts'
-import type { Log } from '../../core/deps.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { asAppError } from '#shared/rpc/dispatch.ts'
+import { recordOf, textOf } from '#shared/util/json.ts'
+import type { Log } from '#core/deps.ts'
 import { readBody } from './request.ts'
 import { type RestResponse, sendData, sendError, sendFile, sendJson, sendText } from './response.ts'
 import type { Route } from './route.ts'

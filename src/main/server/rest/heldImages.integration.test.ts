@@ -1,13 +1,13 @@
 // A project's database keeps its image in unattended deploys. routineUp.lab.ts covers the command line.
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { contract } from '../../../shared/contract/index.ts'
-import { localClient } from '../../../shared/rpc/localClient.ts'
-import { getPath, recordOf } from '../../../shared/util/json.ts'
-import { moveDemoTags } from '../../../testing/engine/moveDemoTags.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import { TestRepository } from '../../../testing/stacks/repositoryFixture.ts'
-import { startSharedSwarm } from '../../../testing/stacks/sharedSwarm.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { getPath, recordOf } from '#shared/util/json.ts'
+import { moveDemoTags } from '#testing/engine/moveDemoTags.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
 
 beforeAll(startFastClock)
 

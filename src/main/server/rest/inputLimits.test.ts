@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 
 const nested = `${'{"a":'.repeat(100_000)}1${'}'.repeat(100_000)}`
 

@@ -1,11 +1,11 @@
 // Tests POST /api/swarm/machines with stub setup handlers.
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
-import type { SetupChoices } from '../../../shared/model/setup/setup.ts'
+import { AppError } from '#shared/errors.ts'
+import { sampleConnection, sampleOperation } from '#testing/shared/samples.ts'
+import type { SetupChoices } from '#shared/model/setup/setup.ts'
 import { emptyDocument } from '../../features/setup/setupDocument.ts'
 import type { WebHost } from '../webServer.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 
 const { choices: empty } = emptyDocument('lab', 'only')
 let choices: SetupChoices = empty

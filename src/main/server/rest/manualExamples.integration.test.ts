@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs'
 import { beforeAll, expect, it, onTestFinished } from 'vitest'
 import { startDemoEngine } from '../../../demo/engine.ts'
-import { testApp } from '../../../testing/appFixture.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 
 beforeAll(startFastClock)
 

@@ -1,9 +1,9 @@
 // Checks that the REST responses for the demo swarm match the OpenAPI document.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
-import { getPath, isRecord, recordOf, type Json } from '../../../shared/util/json.ts'
-import { testApp, type TestApp } from '../../../testing/appFixture.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { getPath, isRecord, recordOf, type Json } from '#shared/util/json.ts'
+import { testApp, type TestApp } from '#testing/appFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 import type { WebHost } from '../webServer.ts'
 import { routes } from './routes.ts'
 

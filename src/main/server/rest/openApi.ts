@@ -1,8 +1,8 @@
 // Generates the OpenAPI 3.1 document from the route table and its zod schemas.
 import { z } from 'zod'
-import { appErrorData } from '../../../shared/errors.ts'
-import { withFixes } from '../../../shared/fix.ts'
-import type { Json } from '../../../shared/util/json.ts'
+import { appErrorData } from '#shared/errors.ts'
+import { withFixes } from '#shared/fix.ts'
+import type { Json } from '#shared/util/json.ts'
 import { SchemaCollector } from './openApiSchemas.ts'
 import type { Handler, Route } from './route.ts'
 

@@ -3,8 +3,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
-import { getPath, type Json, recordOf, withPath } from '../../../shared/util/json.ts'
-import { findApiBreaks } from '../../../testing/server/findApiBreaks.ts'
+import { getPath, type Json, recordOf, withPath } from '#shared/util/json.ts'
+import { findApiBreaks } from '#testing/server/findApiBreaks.ts'
 import { buildOpenApi } from './openApi.ts'
 import { routes } from './routes.ts'
 

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { testApp } from '../../../testing/appFixture.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import { startSharedSwarm } from '../../../testing/stacks/sharedSwarm.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
 import * as recording from '../../features/stacks/deploy/recordDeploy.ts'
 
 beforeAll(startFastClock)

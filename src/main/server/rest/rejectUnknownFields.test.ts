@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { z } from 'zod'
-import { action } from '../../../shared/actions/index.ts'
-import { connectionDraft } from '../../../shared/model/connection.ts'
+import { action } from '#shared/actions/index.ts'
+import { connectionDraft } from '#shared/model/connection.ts'
 import { rejectUnknownFields } from './rejectUnknownFields.ts'
 
 const network = { kind: 'network.create', name: 'n' }

@@ -1,8 +1,8 @@
 // Rejects unknown fields in REST requests. Otherwise a misspelled field would be ignored, and the request
 // would appear to succeed.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { findClosest } from '../../core/compose/validate/typoSuggestions.ts'
+import { AppError } from '#shared/errors.ts'
+import { findClosest } from '#core/compose/validate/typoSuggestions.ts'
 
 /** Maps Docker's field names to Swarmdeck's, for "Did you mean" hints. Keys contain only lowercase letters. */
 const dockerAliases: Readonly<Record<string, string>> = {

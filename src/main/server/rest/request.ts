@@ -1,10 +1,10 @@
 // Reads and validates the input of a REST request.
 import type { IncomingMessage } from 'node:http'
 import { z } from 'zod'
-import type { Client } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { isRecord, type Json } from '../../../shared/util/json.ts'
-import { MIB } from '../../../shared/util/unitSizes.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { isRecord, type Json } from '#shared/util/json.ts'
+import { MIB } from '#shared/util/unitSizes.ts'
 import { rejectUnknownFields } from './rejectUnknownFields.ts'
 
 export interface RestRequest {

@@ -2,11 +2,11 @@
 // depend on both.
 import type { ServerResponse } from 'node:http'
 import { setImmediate } from 'node:timers/promises'
-import type { AppError, ErrorCode } from '../../../shared/errors.ts'
-import type { Fix } from '../../../shared/fix.ts'
-import type { DownloadItem } from '../../../shared/model/containers/download.ts'
-import type { Json } from '../../../shared/util/json.ts'
-import { hints } from '../../../shared/errors.ts'
+import type { AppError, ErrorCode } from '#shared/errors.ts'
+import type { Fix } from '#shared/fix.ts'
+import type { DownloadItem } from '#shared/model/containers/download.ts'
+import type { Json } from '#shared/util/json.ts'
+import { hints } from '#shared/errors.ts'
 
 export type RestResponse =
   | { readonly kind: 'data'; readonly data: unknown; readonly extra?: Json }

@@ -1,11 +1,11 @@
 // Maps a REST route to an RPC method or an action. Each path parameter is passed as the input field with the
 // same name.
 import { z } from 'zod'
-import { action, type ActionKind } from '../../../shared/actions/index.ts'
-import type { Contract, Method, OutputOf } from '../../../shared/contract/defineMethod.ts'
-import { contract, type AppContract } from '../../../shared/contract/index.ts'
-import { getPath, isRecord, type Json } from '../../../shared/util/json.ts'
-import { firstOf } from '../../../shared/util/streams.ts'
+import { action, type ActionKind } from '#shared/actions/index.ts'
+import type { Contract, Method, OutputOf } from '#shared/contract/defineMethod.ts'
+import { contract, type AppContract } from '#shared/contract/index.ts'
+import { getPath, isRecord, type Json } from '#shared/util/json.ts'
+import { firstOf } from '#shared/util/streams.ts'
 import { operationQuery, operationResult, runAction } from './runActionAndWait.ts'
 import { connectionQuery, parseInput, resolveConnection, type RestRequest } from './request.ts'
 import { data } from './response.ts'

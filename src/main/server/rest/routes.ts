@@ -2,10 +2,10 @@
 // `call` maps a route to an RPC method, and `act` maps a route to an action. A route needs code in
 // `handlers/` only if its request or response must be converted.
 import { z } from 'zod'
-import { siteSettings } from '../../../shared/model/apps/site.ts'
-import { heartbeatInput } from '../../../shared/state/alwaysOn.ts'
-import { rebuildScope } from '../../../shared/actions/clusterRebuild.ts'
-import { destinationDraft } from '../../../shared/model/data/backupDestination.ts'
+import { siteSettings } from '#shared/model/apps/site.ts'
+import { heartbeatInput } from '#shared/state/alwaysOn.ts'
+import { rebuildScope } from '#shared/actions/clusterRebuild.ts'
+import { destinationDraft } from '#shared/model/data/backupDestination.ts'
 import { act, call } from './routeMappings.ts'
 import { serveOpenApi } from './openApi.ts'
 import { LONG_WAIT_SECONDS } from './runActionAndWait.ts'

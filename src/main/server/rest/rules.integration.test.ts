@@ -1,12 +1,12 @@
 // Tests editing and running automation rules over REST, including token permissions, on the demo cluster.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { contract, type Client } from '../../../shared/contract/index.ts'
-import { personDraft, type PersonDraft } from '../../../shared/model/person.ts'
-import { localClient } from '../../../shared/rpc/localClient.ts'
-import { testApp, type TestApp } from '../../../testing/appFixture.ts'
+import { contract, type Client } from '#shared/contract/index.ts'
+import { personDraft, type PersonDraft } from '#shared/model/person.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { testApp, type TestApp } from '#testing/appFixture.ts'
 import type { WebHost } from '../webServer.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 
 let app: TestApp
 let host: WebHost

@@ -1,12 +1,12 @@
 // Tests the HTTP response for each way that an operation can finish.
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
-import type { StackPlan } from '../../../shared/model/swarm/stack.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { sampleConnection, sampleOperation } from '#testing/shared/samples.ts'
+import type { StackPlan } from '#shared/model/swarm/stack.ts'
 import type { WebHost } from '../webServer.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -1,13 +1,13 @@
 // Runs an action for a REST request and waits for the resulting operation to finish. If the operation does
 // not succeed, the request gets an error response.
 import { z } from 'zod'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { AppError, type ErrorCode } from '../../../shared/errors.ts'
-import type { Operation, OperationState } from '../../../shared/state/operation.ts'
-import { waitUntil } from '../../core/jobs/waitUntil.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
+import type { Operation, OperationState } from '#shared/state/operation.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
 import { connectionQuery, parseQuery, resolveConnection, type RestRequest } from './request.ts'
 
-export { operation as operationResult } from '../../../shared/state/operation.ts'
+export { operation as operationResult } from '#shared/state/operation.ts'
 
 const POLL_INTERVAL_MS = 250
 /** The default `wait` for most routes that wait for their operation to finish. */

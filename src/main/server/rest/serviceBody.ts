@@ -1,7 +1,7 @@
 // Parses the REST shorthand for a service, such as `{"name":"web","image":"nginx","replicas":2}`.
 import { z } from 'zod'
-import { pinStorage } from '../../../shared/actions/describeAction.ts'
-import { replicaCount, serviceDraft, type ServiceDraft } from '../../../shared/services/serviceSpec.ts'
+import { pinStorage } from '#shared/actions/describeAction.ts'
+import { replicaCount, serviceDraft, type ServiceDraft } from '#shared/services/serviceSpec.ts'
 import { parseInput } from './request.ts'
 
 const shorthandSchema = z.looseObject({

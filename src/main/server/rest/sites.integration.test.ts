@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { personDraft } from '../../../shared/model/person.ts'
-import { testApp } from '../../../testing/appFixture.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { personDraft } from '#shared/model/person.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 
 it('reports the demo site without a DNS lookup, hides it from other stacks, and stops when checks are off', async () => {
   const resolve = vi.fn<() => Promise<never>>(() => Promise.reject(new Error('unexpected lookup')))

@@ -1,9 +1,9 @@
 import { beforeAll, expect, it, onTestFinished } from 'vitest'
-import { contract } from '../../../shared/contract/index.ts'
-import { localClient } from '../../../shared/rpc/localClient.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
-import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import { startSharedSwarm } from '../../../testing/stacks/sharedSwarm.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
 
 beforeAll(startFastClock)
 

@@ -1,11 +1,11 @@
 // Tests how the stack routes convert request bodies and what they return.
 import { homedir } from 'node:os'
 import { beforeAll, describe, expect, it } from 'vitest'
-import type { Client } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { sampleOperation } from '../../../testing/shared/samples.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { sampleOperation } from '#testing/shared/samples.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 import { statusOf, type RestResponse } from './response.ts'
 import { routes } from './routes.ts'
 

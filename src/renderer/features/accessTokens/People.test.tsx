@@ -1,8 +1,8 @@
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
-import type { Person } from '../../../shared/model/person.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import type { Person } from '#shared/model/person.ts'
+import { accessibilityFindings, renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { CreateTokenForm } from './CreateTokenForm.tsx'
 import { PeoplePanel } from './PeoplePanel.tsx'
 

@@ -1,4 +1,4 @@
-import type { Role } from '../../../shared/access/access.ts'
+import type { Role } from '#shared/access/access.ts'
 
 export const roleNames: Readonly<Record<Role, string>> = {
   viewer: 'Viewer',

@@ -1,8 +1,8 @@
 // A button that opens an action's dialog. If the action is not possible, the button is disabled and shows why.
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
 import { useActionDialog } from './useActionDialog.tsx'
 import { getRequiredAccess, useDisabledReason } from './useDisabledReason.ts'
 

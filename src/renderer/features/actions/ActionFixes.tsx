@@ -1,9 +1,9 @@
 // Lets the errors and findings inside it offer actions on a cluster.
 import { Button } from '@mantine/core'
 import { useMemo, type ReactNode } from 'react'
-import { action } from '../../../shared/actions/index.ts'
-import type { ActionFix } from '../../../shared/fix.ts'
-import { FixContext } from '../../ui/notice/Fixes.tsx'
+import { action } from '#shared/actions/index.ts'
+import type { ActionFix } from '#shared/fix.ts'
+import { FixContext } from '#ui/notice/Fixes.tsx'
 import { useActionDialog } from './useActionDialog.tsx'
 
 export function ActionFixes(props: { readonly connectionId: string; readonly children: ReactNode }) {

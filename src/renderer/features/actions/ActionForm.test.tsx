@@ -1,11 +1,11 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
-import { preview } from '../../../testing/renderer/previewFixture.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { preview } from '#testing/renderer/previewFixture.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { ActionForm } from './ActionForm.tsx'
 import { targetOf } from './actionLabels.ts'
-import { sampleOperation } from '../../../testing/shared/samples.ts'
+import { sampleOperation } from '#testing/shared/samples.ts'
 
 const actions = [{ kind: 'service.restart', service: 'web' }] as const
 

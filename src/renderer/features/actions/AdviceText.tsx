@@ -1,8 +1,8 @@
 import { Stack, Text } from '@mantine/core'
-import type { Advice } from '../../../shared/state/operation.ts'
-import { CopyButton } from '../../ui/CopyButton.tsx'
-import { Fixes } from '../../ui/notice/Fixes.tsx'
-import classes from '../../ui/CommandLine.module.css'
+import type { Advice } from '#shared/state/operation.ts'
+import { CopyButton } from '#ui/CopyButton.tsx'
+import { Fixes } from '#ui/notice/Fixes.tsx'
+import classes from '#ui/CommandLine.module.css'
 
 export function AdviceText({ text, yaml, offer }: Advice) {
   return (

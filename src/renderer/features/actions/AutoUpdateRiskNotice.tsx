@@ -1,10 +1,10 @@
 // Warns about the risks of updating a service from an automation rule, and offers to set up automatic rollback.
 import { Button } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
-import type { ActionPreview } from '../../../shared/state/operation.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import type { ActionPreview } from '#shared/state/operation.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { AttentionNotice } from '#ui/notice/AttentionNotice.tsx'
+import { notifyError } from '#ui/notice/notifyError.ts'
 
 interface UnattendedNoticeProps {
   readonly connectionId: string

@@ -1,7 +1,7 @@
 // An ActionForm for an action that is built from form fields. The preview loads when the user stops typing.
 import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
 import { ActionForm, type ActionFormProps } from './ActionForm.tsx'
 
 const TYPING_DELAY_MS = 250

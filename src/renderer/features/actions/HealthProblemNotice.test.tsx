@@ -1,7 +1,7 @@
 import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { health, reason } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { health, reason } from '#testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { HealthProblemNotice } from './HealthProblemNotice.tsx'
 
 it('shows a matching health problem with its cause and fix, and ignores the problems of other objects', async () => {

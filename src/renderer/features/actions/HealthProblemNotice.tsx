@@ -1,11 +1,11 @@
 // Shows a health problem of the current node, service or cluster, and how to fix it.
-import type { HealthReason } from '../../../shared/state/cluster.ts'
-import { Fixes } from '../../ui/notice/Fixes.tsx'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
+import type { HealthReason } from '#shared/state/cluster.ts'
+import { Fixes } from '#ui/notice/Fixes.tsx'
+import { useClusterSelect } from '#api/clusterHooks.ts'
+import { AttentionNotice } from '#ui/notice/AttentionNotice.tsx'
 import { ActionButton } from './ActionButton.tsx'
 import classes from './HealthProblemNotice.module.css'
-import { capitalize } from '../../../shared/text/strings.ts'
+import { capitalize } from '#shared/text/strings.ts'
 
 export interface FindingNoticeProps {
   readonly kind: HealthReason['kind']

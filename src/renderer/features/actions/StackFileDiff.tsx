@@ -1,8 +1,8 @@
 // Shows how a change to a service is written to its stack file. The diff loads on request.
 import { Button } from '@mantine/core'
 import { lazy, Suspense, useState } from 'react'
-import type { ActionPreview } from '../../../shared/state/operation.ts'
-import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
+import type { ActionPreview } from '#shared/state/operation.ts'
+import { LoadingRows } from '#ui/page/LoadingRows.tsx'
 import classes from './StackFileDiff.module.css'
 
 const ChangedLines = lazy(async () => ({

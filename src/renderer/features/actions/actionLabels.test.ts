@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { ActionPreview } from '../../../shared/state/operation.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { ActionPreview } from '#shared/state/operation.ts'
 import { mergePreviews, provisionalTitle } from './actionLabels.ts'
 
 const removal = (service: string): ActionInput => ({ kind: 'service.remove', service })

@@ -1,8 +1,8 @@
 // Labels for actions whose preview has not loaded yet, and for bulk actions.
-import { formatList } from '../../ui/format.ts'
-import { withName } from '../../ui/dialog/toServiceTable.ts'
-import { verbOf, type ActionInput } from '../../../shared/actions/index.ts'
-import type { ActionPreview, Consequence } from '../../../shared/state/operation.ts'
+import { formatList } from '#ui/format.ts'
+import { withName } from '#ui/dialog/toServiceTable.ts'
+import { verbOf, type ActionInput } from '#shared/actions/index.ts'
+import type { ActionPreview, Consequence } from '#shared/state/operation.ts'
 
 /** Returns a label for the action's target, usually the name or ID that the action contains. */
 export function targetOf(action: ActionInput): string {

@@ -1,4 +1,4 @@
-import type { Advice } from '../../../shared/state/operation.ts'
+import type { Advice } from '#shared/state/operation.ts'
 
 const HEADER = 'services:\n'
 

@@ -1,10 +1,10 @@
 // Pages use this hook to open the dialog that previews, confirms and runs an action.
 import { createContext, createElement, useCallback, useContext, type ComponentType } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { ClusterContext } from '../../api/clusterHooks.ts'
-import { openDialog } from '../../ui/dialog/openDialog.tsx'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { ClusterContext } from '#api/clusterHooks.ts'
+import { openDialog } from '#ui/dialog/openDialog.tsx'
 import { provisionalTitle } from './actionLabels.ts'
 
 /**

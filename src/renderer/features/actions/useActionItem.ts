@@ -1,4 +1,4 @@
-import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
 import { useActionDialog } from './useActionDialog.tsx'
 import { getRequiredAccess, useDisabledReason } from './useDisabledReason.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { connection } from '../../../testing/renderer/apiFixtures.ts'
+import { AppError } from '#shared/errors.ts'
+import { connection } from '#testing/renderer/apiFixtures.ts'
 import { getBlockedReason } from './useDisabledReason.ts'
 
 const at = '2026-01-01T10:00:00.000Z'

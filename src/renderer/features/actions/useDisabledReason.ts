@@ -1,23 +1,23 @@
 // These hooks return the reason why the user cannot make a change, such as a missing role. Disabled
 // controls show the reason.
 import { useQuery } from '@tanstack/react-query'
-import { highestRole, hasRequiredRole, formatRequiredRole, type Role } from '../../../shared/access/access.ts'
-import { assertNever } from '../../../shared/errors.ts'
-import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
+import { highestRole, hasRequiredRole, formatRequiredRole, type Role } from '#shared/access/access.ts'
+import { assertNever } from '#shared/errors.ts'
+import { allStacksRequiredMessage } from '#shared/access/stackScope.ts'
 import {
   getAffectedResources,
   getRequiredRole,
   type ActionInput,
   type ActionKind,
-} from '../../../shared/actions/index.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { appInfoQuery } from '../../api/queries.ts'
+} from '#shared/actions/index.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { appInfoQuery } from '#api/queries.ts'
 import {
   useClusterSelect,
   useConnections,
   useTransportStatus,
   type ClusterSnapshot,
-} from '../../api/clusterHooks.ts'
+} from '#api/clusterHooks.ts'
 
 /**
  * The access that a change requires: a role, or `cluster`. `cluster` requires at least the operator role and

@@ -1,9 +1,9 @@
 // Offers the override that a refusal names as a checkbox, and adds the selected overrides to the actions.
 import { Checkbox } from '@mantine/core'
 import { useCallback, useState } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import type { OverrideFix } from '../../../shared/fix.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { OverrideFix } from '#shared/fix.ts'
 
 export function useOverrides() {
   const [selected, setSelected] = useState<readonly OverrideFix[]>([])

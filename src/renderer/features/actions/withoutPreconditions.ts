@@ -1,6 +1,6 @@
 // Lets the user run an action despite a conflict. Removes the `from` field, which makes the action fail if
 // someone else has changed the value.
-import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
 
 export function withoutPreconditions<A extends ActionInput>(
   actions: readonly [A, ...A[]],

@@ -4,12 +4,12 @@ import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useState, type ReactNode } from 'react'
 import { useSearchParams } from 'react-router'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { activitySearchQuery, alertHistoryQuery, auditQuery } from '../../api/queries.ts'
-import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { activitySearchQuery, alertHistoryQuery, auditQuery } from '#api/queries.ts'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
+import { LoadingRows } from '#ui/page/LoadingRows.tsx'
 import { Timeline } from './Timeline.tsx'
 import {
   getLinkedTime,
@@ -20,9 +20,9 @@ import {
 } from './timeline.ts'
 import { useEvents } from './useEvents.ts'
 import classes from './Timeline.module.css'
-import { HostNotice } from '../../ui/notice/HostNotice.tsx'
-import { useClusterHost } from '../../api/useClusterHost.ts'
-import { isHostMissing } from '../../../shared/state/clusterHost.ts'
+import { HostNotice } from '#ui/notice/HostNotice.tsx'
+import { useClusterHost } from '#api/useClusterHost.ts'
+import { isHostMissing } from '#shared/state/clusterHost.ts'
 
 const INITIAL_LIMIT = 300
 const MAX_LIMIT = 1000

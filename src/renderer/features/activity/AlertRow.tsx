@@ -1,7 +1,7 @@
 // One alert in the timeline, at the time when its problem began.
-import { formatAlertDuration, type Alert } from '../../../shared/state/alert.ts'
-import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import { formatAlertDuration, type Alert } from '#shared/state/alert.ts'
+import { RelativeTime } from '#ui/RelativeTime.tsx'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
 import classes from './Timeline.module.css'
 
 export function AlertRow({ alert, at }: { readonly alert: Alert; readonly at: string }) {

@@ -1,13 +1,13 @@
 // One audit log entry: the action, the user and the outcome.
 import type { ReactNode } from 'react'
-import type { AuditEntry } from '../../../shared/model/audit.ts'
-import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
-import type { LabeledStatus } from '../../ui/status/status.ts'
+import type { AuditEntry } from '#shared/model/audit.ts'
+import { RelativeTime } from '#ui/RelativeTime.tsx'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
+import type { LabeledStatus } from '#ui/status/status.ts'
 import classes from './Timeline.module.css'
 import { operationStatuses } from '../operations/operationStatus.ts'
-import { toAuditSentence } from '../../../shared/actions/auditSentence.ts'
-import { formatActor } from '../../../shared/state/activityText.ts'
+import { toAuditSentence } from '#shared/actions/auditSentence.ts'
+import { formatActor } from '#shared/state/activityText.ts'
 
 export interface AuditRowProps {
   readonly entry: AuditEntry

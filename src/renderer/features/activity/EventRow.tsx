@@ -1,14 +1,14 @@
 // Shows one cluster event. Links to the affected service, stack or node if it still exists.
 import { useState, type ReactNode } from 'react'
 import { Link } from 'react-router'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import { address } from '../../api/pageUrls.ts'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { formatClock, shortId } from '../../ui/format.ts'
-import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { address } from '#api/pageUrls.ts'
+import { useClusterSelect } from '#api/clusterHooks.ts'
+import { formatClock, shortId } from '#ui/format.ts'
+import { RelativeTime } from '#ui/RelativeTime.tsx'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
 import classes from './Timeline.module.css'
-import { formatActor, toEventPredicate } from '../../../shared/state/activityText.ts'
+import { formatActor, toEventPredicate } from '#shared/state/activityText.ts'
 
 const typePrefixes: Readonly<Partial<Record<SwarmEvent['type'], string>>> = {
   secret: 'Secret ',

@@ -1,8 +1,8 @@
 // Lists cluster events and Swarmdeck actions by day, newest first. Chart markers can link to an entry.
 import { useEffect, useMemo, useRef, useState, type ReactNode } from 'react'
-import { useClusterSelect, type ClusterSnapshot } from '../../api/clusterHooks.ts'
-import { formatPlural } from '../../ui/format.ts'
-import { useNow } from '../../ui/useNow.ts'
+import { useClusterSelect, type ClusterSnapshot } from '#api/clusterHooks.ts'
+import { formatPlural } from '#ui/format.ts'
+import { useNow } from '#ui/useNow.ts'
 import { AlertRow } from './AlertRow.tsx'
 import { AuditRow } from './AuditRow.tsx'
 import { EventRow } from './EventRow.tsx'

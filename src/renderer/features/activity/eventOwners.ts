@@ -1,7 +1,7 @@
 // Finds the action that caused each event. An event without an action is a change from outside.
-import type { AuditEntry, SwarmWrite } from '../../../shared/model/audit.ts'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import type { AuditEntry, SwarmWrite } from '#shared/model/audit.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { MINUTE_MS } from '#shared/util/unitSizes.ts'
 
 /** How far an event's time may differ from the time of its request. It allows for imprecise clocks. */
 const TOLERANCE_MS = 5_000

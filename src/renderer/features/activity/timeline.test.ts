@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { AuditEntry } from '../../../shared/model/audit.ts'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
+import type { AuditEntry } from '#shared/model/audit.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
 import { groupByDay, mergeEvents, buildTimeline, filterByService } from './timeline.ts'
 
 const event = (id: string, at: string, actorName = 'web'): SwarmEvent => ({

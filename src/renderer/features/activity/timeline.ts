@@ -1,8 +1,8 @@
 // Merges cluster events, audit entries and alerts into one timeline.
-import type { AuditEntry } from '../../../shared/model/audit.ts'
-import type { Alert } from '../../../shared/state/alert.ts'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import { createActivityMatcher } from '../../../shared/state/activityText.ts'
+import type { AuditEntry } from '#shared/model/audit.ts'
+import type { Alert } from '#shared/state/alert.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { createActivityMatcher } from '#shared/state/activityText.ts'
 import { findOwners } from './eventOwners.ts'
 
 export type TimelineEntry =

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
 import { buildTimeline, filterByService } from './timeline.ts'
 import { buildTimelineRows } from './timelineRows.ts'
 

@@ -1,6 +1,6 @@
 // Gives each action one row with its own events. The events of a deploy from outside also share a row.
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import { formatPlural } from '../../ui/format.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { formatPlural } from '#ui/format.ts'
 import { isUpdateResult } from './eventOwners.ts'
 import type { TimelineEntry } from './timeline.ts'
 

@@ -1,10 +1,10 @@
 // Loads a cluster's recorded events, then subscribes to new events.
 import { useEffect, useState } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import { useApi } from '../../api/ApiProvider.tsx'
-import { errorData, keepStreamOpen } from '../../api/keepStreamOpen.ts'
-import { frameBatch } from '../../api/frameBatch.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { useApi } from '#api/ApiProvider.tsx'
+import { errorData, keepStreamOpen } from '#api/keepStreamOpen.ts'
+import { frameBatch } from '#api/frameBatch.ts'
 import { mergeEvents } from './timeline.ts'
 
 export interface Events {

@@ -1,8 +1,8 @@
 // The address form of an app or a project's service.
 import { Checkbox, Group, PasswordInput, Stack, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
-import { monoText, plainText } from '../../ui/form/inputProps.ts'
-import { KeyValueEditor } from '../../ui/form/KeyValueEditor.tsx'
+import { monoText, plainText } from '#ui/form/inputProps.ts'
+import { KeyValueEditor } from '#ui/form/KeyValueEditor.tsx'
 import { splitDomains, type AddressValues } from './addressValues.ts'
 
 interface AddressFieldsProps {

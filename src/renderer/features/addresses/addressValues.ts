@@ -1,7 +1,7 @@
 // The values of the address form. Drafts store them, so all but `text` are optional.
-import type { AppAddress } from '../../../shared/apps/appAddress.ts'
-import type { KeyValue } from '../../ui/form/KeyValueEditor.tsx'
-import type { Checks } from '../../ui/form/validation.ts'
+import type { AppAddress } from '#shared/apps/appAddress.ts'
+import type { KeyValue } from '#ui/form/KeyValueEditor.tsx'
+import type { Checks } from '#ui/form/validation.ts'
 
 export interface AddressValues {
   /** The domains, with commas or spaces between them. */

@@ -1,7 +1,7 @@
 import { NavLink } from 'react-router'
-import { useConnectionId } from '../../api/clusterHooks.ts'
-import { address } from '../../api/pageUrls.ts'
-import classes from '../../ui/page/PageTabs.module.css'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import { address } from '#api/pageUrls.ts'
+import classes from '#ui/page/PageTabs.module.css'
 
 export function AutomationTabs() {
   const connectionId = useConnectionId()

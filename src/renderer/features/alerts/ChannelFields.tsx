@@ -1,16 +1,16 @@
 // The form fields for each kind of channel.
 import { Button, Checkbox, Group, PasswordInput, Select, TextInput } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
-import type { AlertChannel } from '../../../shared/state/alert.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { CopyButton } from '../../ui/CopyButton.tsx'
-import { monoText, plainText } from '../../ui/form/inputProps.ts'
-import type { FormState } from '../../ui/form/useFormState.ts'
-import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
+import type { AlertChannel } from '#shared/state/alert.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { CopyButton } from '#ui/CopyButton.tsx'
+import { monoText, plainText } from '#ui/form/inputProps.ts'
+import type { FormState } from '#ui/form/useFormState.ts'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
 import { SMTP_PORTS, type ChannelValues } from './channelValues.ts'
 import classes from './Alerts.module.css'
-import { ValueInput } from '../../ui/form/ValueInput.tsx'
+import { ValueInput } from '#ui/form/ValueInput.tsx'
 
 interface FieldsProps {
   readonly form: FormState<ChannelValues, unknown>

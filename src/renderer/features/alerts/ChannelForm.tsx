@@ -1,24 +1,19 @@
 // Adds or edits a notification channel, and selects the alert rules that notify it.
 import { Checkbox, SegmentedControl, TextInput } from '@mantine/core'
-import {
-  alertChannel,
-  type AlertChannel,
-  type AlertRule,
-  type ChannelDraft,
-} from '../../../shared/state/alert.ts'
-import { needsThisComputer } from '../../../shared/state/channelEndpoint.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { openDialog } from '../../ui/dialog/openDialog.tsx'
-import { DialogForm } from '../../ui/form/DialogForm.tsx'
-import { plainText } from '../../ui/form/inputProps.ts'
-import { useFormState } from '../../ui/form/useFormState.ts'
-import { mapErrorToFields } from '../../ui/form/validation.ts'
+import { alertChannel, type AlertChannel, type AlertRule, type ChannelDraft } from '#shared/state/alert.ts'
+import { needsThisComputer } from '#shared/state/channelEndpoint.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { openDialog } from '#ui/dialog/openDialog.tsx'
+import { DialogForm } from '#ui/form/DialogForm.tsx'
+import { plainText } from '#ui/form/inputProps.ts'
+import { useFormState } from '#ui/form/useFormState.ts'
+import { mapErrorToFields } from '#ui/form/validation.ts'
 import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import { ChannelFields } from './ChannelFields.tsx'
 import { canKeepCredentials, KIND_LABELS, startKind, toFormValues, validateChannel } from './channelValues.ts'
 import { useRuleChange } from './useAlerts.ts'
 import classes from './Alerts.module.css'
-import { useHostOffer } from '../../api/hostOffer.ts'
+import { useHostOffer } from '#api/hostOffer.ts'
 
 interface ChannelFormProps {
   /** Null when adding a channel. */

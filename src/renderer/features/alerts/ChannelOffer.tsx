@@ -1,12 +1,12 @@
 import { Button, CloseButton } from '@mantine/core'
 import { useNavigate } from 'react-router'
-import type { AlertChannel } from '../../../shared/state/alert.ts'
-import { isLoopbackUrl } from '../../../shared/util/loopback.ts'
-import { useChannelOffer } from '../../api/channelOffer.ts'
-import { useConnectionId } from '../../api/clusterHooks.ts'
-import { address } from '../../api/pageUrls.ts'
-import { useAlertRules } from '../../api/useAlertRules.ts'
-import { Banner } from '../../ui/notice/Banner.tsx'
+import type { AlertChannel } from '#shared/state/alert.ts'
+import { isLoopbackUrl } from '#shared/util/loopback.ts'
+import { useChannelOffer } from '#api/channelOffer.ts'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import { address } from '#api/pageUrls.ts'
+import { useAlertRules } from '#api/useAlertRules.ts'
+import { Banner } from '#ui/notice/Banner.tsx'
 
 /** A mail server on this computer counts, because it forwards the mail. */
 const reachesOtherDevices = ({ kind, target, usable }: AlertChannel): boolean =>

@@ -1,7 +1,7 @@
-import { formatAlertDuration, type Alert } from '../../../shared/state/alert.ts'
-import { toSentences } from '../../../shared/text/toSentences.ts'
-import { formatExact } from '../../ui/format.ts'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import { formatAlertDuration, type Alert } from '#shared/state/alert.ts'
+import { toSentences } from '#shared/text/toSentences.ts'
+import { formatExact } from '#ui/format.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
 import classes from './Alerts.module.css'
 
 export function ResolvedAlert({ alert }: { readonly alert: Alert }) {

@@ -1,16 +1,16 @@
 // Edits an alert rule: its condition, duration, scope and channels.
 import { Button, Checkbox, MultiSelect, NumberInput, Select, TagsInput, TextInput } from '@mantine/core'
 import { useState } from 'react'
-import { mergeFields, mergeLists } from '../../../shared/util/mergeEdits.ts'
-import { alertRule, type AlertChannel, type AlertRule } from '../../../shared/state/alert.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { DialogForm } from '../../ui/form/DialogForm.tsx'
-import { useFormState } from '../../ui/form/useFormState.ts'
-import { validate } from '../../ui/form/validation.ts'
+import { mergeFields, mergeLists } from '#shared/util/mergeEdits.ts'
+import { alertRule, type AlertChannel, type AlertRule } from '#shared/state/alert.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { DialogForm } from '#ui/form/DialogForm.tsx'
+import { useFormState } from '#ui/form/useFormState.ts'
+import { validate } from '#ui/form/validation.ts'
 import { RulePreview } from './RulePreview.tsx'
 import { FINDING_LABELS, SELF_MONITORING_LABELS } from './ruleLabels.ts'
 import { useRuleChange } from './useAlerts.ts'
-import { ConfirmRemoval } from '../../ui/dialog/ConfirmRemoval.tsx'
+import { ConfirmRemoval } from '#ui/dialog/ConfirmRemoval.tsx'
 
 export interface RuleFormProps {
   /** The cluster whose history is used to preview the rule. */

@@ -2,12 +2,12 @@
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import type { AlertRule, RulePreview as Preview } from '../../../shared/state/alert.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { rulePreviewQuery } from '../../api/queries.ts'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { LinePlot } from '../../ui/chart/LinePlot.tsx'
-import { formatPlural } from '../../ui/format.ts'
+import type { AlertRule, RulePreview as Preview } from '#shared/state/alert.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { rulePreviewQuery } from '#api/queries.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { LinePlot } from '#ui/chart/LinePlot.tsx'
+import { formatPlural } from '#ui/format.ts'
 import classes from './Alerts.module.css'
 
 export interface RulePreviewProps {

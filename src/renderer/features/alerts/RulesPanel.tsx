@@ -1,8 +1,8 @@
 // The alert rules, folded into one line until the user opens them.
 import { Button } from '@mantine/core'
-import type { Alert, AlertChannel, AlertRule } from '../../../shared/state/alert.ts'
-import { DisabledFieldset } from '../../ui/form/DisabledFieldset.tsx'
-import { Panel } from '../../ui/page/Panel.tsx'
+import type { Alert, AlertChannel, AlertRule } from '#shared/state/alert.ts'
+import { DisabledFieldset } from '#ui/form/DisabledFieldset.tsx'
+import { Panel } from '#ui/page/Panel.tsx'
 import { RuleRow } from './RuleRow.tsx'
 import classes from './Alerts.module.css'
 

@@ -2,9 +2,9 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import type { Alert, AlertChannel, AlertRule } from '../../../shared/state/alert.ts'
-import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import type { Alert, AlertChannel, AlertRule } from '#shared/state/alert.ts'
+import { connection } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { AlertsPage } from './AlertsPage.tsx'
 
 const alert: Alert = {

@@ -1,13 +1,8 @@
 // The values of the channel form.
-import {
-  channelChange,
-  channelDraft,
-  type AlertChannel,
-  type AlertRule,
-} from '../../../shared/state/alert.ts'
-import { isSameServer } from '../../../shared/state/channelEndpoint.ts'
-import { randomText } from '../../../shared/util/randomText.ts'
-import { validate } from '../../ui/form/validation.ts'
+import { channelChange, channelDraft, type AlertChannel, type AlertRule } from '#shared/state/alert.ts'
+import { isSameServer } from '#shared/state/channelEndpoint.ts'
+import { randomText } from '#shared/util/randomText.ts'
+import { validate } from '#ui/form/validation.ts'
 
 export const KIND_LABELS = {
   email: 'Email',

@@ -1,6 +1,6 @@
 // Describes the conditions of alert rules.
-import type { AlertRule } from '../../../shared/state/alert.ts'
-import { FINDING_KINDS, type FindingKind } from '../../../shared/state/findingKinds.ts'
+import type { AlertRule } from '#shared/state/alert.ts'
+import { FINDING_KINDS, type FindingKind } from '#shared/state/findingKinds.ts'
 
 /** Labels for the health problems that can trigger an alert. */
 export const FINDING_LABELS: Partial<Record<FindingKind, string>> = Object.fromEntries(

@@ -2,11 +2,11 @@
 // clusters.
 import { useQueryClient, useMutation } from '@tanstack/react-query'
 import { useCallback } from 'react'
-import type { Alert } from '../../../shared/state/alert.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
-import { keys } from '../../api/queries.ts'
-import { useLatestStreamItem, type LatestStreamItem } from '../../api/useLatestStreamItem.ts'
+import type { Alert } from '#shared/state/alert.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useClusterSelect, useConnectionId } from '#api/clusterHooks.ts'
+import { keys } from '#api/queries.ts'
+import { useLatestStreamItem, type LatestStreamItem } from '#api/useLatestStreamItem.ts'
 
 export function useAlerts(): LatestStreamItem<Alert[]> {
   const client = useClient()

@@ -1,9 +1,9 @@
 // Previews what moves to the always-on host, and then shows the progress of each cluster's move.
 import { Checkbox } from '@mantine/core'
-import type { AlwaysOnMove } from '../../../shared/state/alwaysOn.ts'
-import { useOperations } from '../../api/clusterHooks.ts'
-import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import type { AlwaysOnMove } from '#shared/state/alwaysOn.ts'
+import { useOperations } from '#api/clusterHooks.ts'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
 import { operationStatus } from '../operations/operationStatus.ts'
 import { OperationSteps } from '../operations/OperationSteps.tsx'
 import { canMove, type ClusterMoves, type MoveOutcome } from './useClusterMoves.ts'

@@ -1,8 +1,8 @@
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { AppError } from '#shared/errors.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { ServerPicker, useServerChoice } from './ServerPicker.tsx'
 
 const Picker = () => <ServerPicker choice={useServerChoice(null)} />

@@ -1,9 +1,9 @@
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { AlwaysOnPanel } from './AlwaysOnPanel.tsx'
-import { HostNotice } from '../../ui/notice/HostNotice.tsx'
+import { HostNotice } from '#ui/notice/HostNotice.tsx'
 
 it('prefills the address that the swarm names, without connecting to it', async () => {
   const status = { state: 'notAttached', name: 'node1', address: 'node1.invalid:2222', reason: null }

@@ -1,15 +1,15 @@
 // Runs an install, an update or an uninstall of the always-on host, and follows its steps.
 import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import type { HostTaskResult } from '../../../shared/state/alwaysOn.ts'
-import type { OperationStep } from '../../../shared/state/operation.ts'
-import { firstOf } from '../../../shared/util/streams.ts'
-import { useApi } from '../../api/ApiProvider.tsx'
-import { errorData, keepStreamOpen } from '../../api/keepStreamOpen.ts'
-import { keys } from '../../api/queries.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
-import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { HostTaskResult } from '#shared/state/alwaysOn.ts'
+import type { OperationStep } from '#shared/state/operation.ts'
+import { firstOf } from '#shared/util/streams.ts'
+import { useApi } from '#api/ApiProvider.tsx'
+import { errorData, keepStreamOpen } from '#api/keepStreamOpen.ts'
+import { keys } from '#api/queries.ts'
+import { notifyError } from '#ui/notice/notifyError.ts'
+import type { DialogControl } from '#ui/dialog/openDialog.tsx'
 
 /** After a failure or a stop, the phase is `choosing` again, so that the user can repeat the task. */
 export function useHostTask(control: DialogControl) {

@@ -1,6 +1,6 @@
 // Badges shown next to a cluster's name.
 import { IconFlask, IconLock, IconStack2 } from '@tabler/icons-react'
-import type { Connection } from '../../../shared/model/connection.ts'
+import type { Connection } from '#shared/model/connection.ts'
 import classes from './Header.module.css'
 
 /** Keeps users from mistaking the demo for a real cluster. */

@@ -1,9 +1,9 @@
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { useCluster } from '../../api/clusterHooks.ts'
+import { AppError } from '#shared/errors.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
+import { useCluster } from '#api/clusterHooks.ts'
 import { ConnectionBanner } from './ConnectionBanner.tsx'
 
 const Banner = () => <ConnectionBanner state={useCluster()} />

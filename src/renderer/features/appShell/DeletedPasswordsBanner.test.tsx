@@ -1,7 +1,7 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { DeletedPasswordsBanner } from './DeletedPasswordsBanner.tsx'
 
 it('lists the connections whose passwords were deleted, until the user dismisses the banner', async () => {

@@ -2,9 +2,9 @@
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { appInfoQuery } from '../../api/queries.ts'
-import { Banner } from '../../ui/notice/Banner.tsx'
+import { useClient } from '#api/ApiProvider.tsx'
+import { appInfoQuery } from '#api/queries.ts'
+import { Banner } from '#ui/notice/Banner.tsx'
 
 /**
  * This sessionStorage key is set when the user dismisses the banner. Without it, the banner would reappear

@@ -1,8 +1,8 @@
 // Redirects to the demo swarm once its ID is known. This is the start page when running with --demo.
 import { Navigate } from 'react-router'
-import { address } from '../../api/pageUrls.ts'
-import { useConnections } from '../../api/clusterHooks.ts'
-import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
+import { address } from '#api/pageUrls.ts'
+import { useConnections } from '#api/clusterHooks.ts'
+import { LoadingRows } from '#ui/page/LoadingRows.tsx'
 import classes from './Frame.module.css'
 
 export function DemoRedirect() {

@@ -1,7 +1,7 @@
 import { Button } from '@mantine/core'
 import { Link, useLocation, useMatch } from 'react-router'
-import { address } from '../../api/pageUrls.ts'
-import { EmptyState } from '../../ui/page/EmptyState.tsx'
+import { address } from '#api/pageUrls.ts'
+import { EmptyState } from '#ui/page/EmptyState.tsx'
 import classes from './Frame.module.css'
 
 export function NotFoundPage() {

@@ -1,8 +1,8 @@
 import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { useCluster } from '../../api/clusterHooks.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { AppError } from '#shared/errors.ts'
+import { useCluster } from '#api/clusterHooks.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { ConnectionBanner } from './ConnectionBanner.tsx'
 import { OfflineBanner } from './OfflineBanner.tsx'
 

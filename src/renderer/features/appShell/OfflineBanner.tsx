@@ -1,7 +1,7 @@
 // If this computer is offline, shows a single banner instead of a connection error for each cluster.
-import { isOffline } from '../../../shared/state/connectionStatus.ts'
-import { useConnections, useTransportStatus } from '../../api/clusterHooks.ts'
-import { Banner } from '../../ui/notice/Banner.tsx'
+import { isOffline } from '#shared/state/connectionStatus.ts'
+import { useConnections, useTransportStatus } from '#api/clusterHooks.ts'
+import { Banner } from '#ui/notice/Banner.tsx'
 
 export function OfflineBanner() {
   const { list } = useConnections()

@@ -2,9 +2,9 @@
 import { Button } from '@mantine/core'
 import { useEffect, useState } from 'react'
 import { useRouteError } from 'react-router'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import typography from '../../ui/typography.module.css'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
+import typography from '#ui/typography.module.css'
 import classes from './Frame.module.css'
 import { shouldReload, reloadPage } from './chunkLoadError.ts'
 

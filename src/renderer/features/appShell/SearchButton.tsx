@@ -2,7 +2,7 @@
 import { Kbd } from '@mantine/core'
 import { spotlight } from '@mantine/spotlight'
 import { IconSearch } from '@tabler/icons-react'
-import { commandKey } from '../../ui/navigation/shortcuts.ts'
+import { commandKey } from '#ui/navigation/shortcuts.ts'
 import classes from './Header.module.css'
 
 export function SearchButton({ label }: { readonly label: string }) {

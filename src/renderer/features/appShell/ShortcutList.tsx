@@ -1,7 +1,7 @@
 import { Kbd } from '@mantine/core'
 import { Fragment } from 'react'
-import { useDesktop } from '../../api/desktop.ts'
-import { desktopShortcuts, shortcuts } from '../../ui/navigation/shortcuts.ts'
+import { useDesktop } from '#api/desktop.ts'
+import { desktopShortcuts, shortcuts } from '#ui/navigation/shortcuts.ts'
 import classes from './ShortcutList.module.css'
 
 export function ShortcutList() {

@@ -4,20 +4,20 @@ import { useMediaQuery } from '@mantine/hooks'
 import type { TablerIcon } from '@tabler/icons-react'
 import { memo } from 'react'
 import { Link, useLocation } from 'react-router'
-import { isApp } from '../../../shared/apps/appStateLabels.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
+import { isApp } from '#shared/apps/appStateLabels.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import {
   clusterPages,
   findParentPage,
   getPageUrl,
   matchClusterPage,
   type ClusterPage,
-} from '../../api/clusterPages.ts'
-import { useClusterSelect, useConnectionId, type ClusterSnapshot } from '../../api/clusterHooks.ts'
-import { formatCount } from '../../ui/format.ts'
-import typography from '../../ui/typography.module.css'
+} from '#api/clusterPages.ts'
+import { useClusterSelect, useConnectionId, type ClusterSnapshot } from '#api/clusterHooks.ts'
+import { formatCount } from '#ui/format.ts'
+import typography from '#ui/typography.module.css'
 import classes from './Sidebar.module.css'
-import { canOpenPage } from '../../api/useStackScope.ts'
+import { canOpenPage } from '#api/useStackScope.ts'
 
 /** By the path of the page. */
 const countObjects = memoize(

@@ -1,9 +1,9 @@
 // Shown if Docker responds, but the node is a worker, is not in a swarm, is locked or has lost quorum.
 import { Button } from '@mantine/core'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import type { Connection } from '../../../shared/model/connection.ts'
-import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import typography from '../../ui/typography.module.css'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
+import typography from '#ui/typography.module.css'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { LockedPage } from '../cluster/recovery/LockedPage.tsx'
 import { NoSwarmPage } from '../cluster/recovery/NoSwarmPage.tsx'

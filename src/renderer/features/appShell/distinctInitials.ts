@@ -1,5 +1,5 @@
 // Picks two initials for each cluster badge, avoiding duplicates if possible.
-import { clusterInitials } from '../../ui/format.ts'
+import { clusterInitials } from '#ui/format.ts'
 
 /**
  * Returns initials by cluster name. If two clusters would get the same initials, the later cluster uses

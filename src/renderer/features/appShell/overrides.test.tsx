@@ -2,13 +2,13 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, test } from 'vitest'
-import { action } from '../../../shared/actions/index.ts'
+import { action } from '#shared/actions/index.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { emptyForm, toDraft } from '../services/form/formValues.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { override, overrideFix } from '../../../shared/fix.ts'
-import { preview } from '../../../testing/renderer/previewFixture.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { AppError } from '#shared/errors.ts'
+import { override, overrideFix } from '#shared/fix.ts'
+import { preview } from '#testing/renderer/previewFixture.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { SelectedActionDialog } from './SelectedActionDialog.tsx'
 
 const overridable = action.options.flatMap(({ shape }) =>

@@ -2,9 +2,9 @@
 // so they are added here.
 import { useHotkeys } from '@mantine/hooks'
 import { useNavigate } from 'react-router'
-import { address } from '../../api/pageUrls.ts'
-import { openDialog } from '../../ui/dialog/openDialog.tsx'
-import { openManual } from '../../ui/navigation/openManual.ts'
+import { address } from '#api/pageUrls.ts'
+import { openDialog } from '#ui/dialog/openDialog.tsx'
+import { openManual } from '#ui/navigation/openManual.ts'
 import { ShortcutList } from './ShortcutList.tsx'
 
 /**

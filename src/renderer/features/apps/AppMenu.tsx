@@ -9,17 +9,17 @@ import {
   IconRefresh,
   IconTrash,
 } from '@tabler/icons-react'
-import type { App } from '../../../shared/model/apps/app.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { address } from '../../api/pageUrls.ts'
-import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
+import type { App } from '#shared/model/apps/app.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { address } from '#api/pageUrls.ts'
+import { useClusterSelect, useConnectionId } from '#api/clusterHooks.ts'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import { notifyError } from '#ui/notice/notifyError.ts'
 import { toRestartAction, toScaleAction } from '../services/serviceHelpers.ts'
 import { openDeployCommit } from './DeployCommitDialog.tsx'
 import { openNewPreview } from './previewEnvironments/NewPreviewDialog.tsx'
 import { useDeployCommit } from './useApps.ts'
-import { ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
+import { ActionMenuItems } from '#ui/page/ObjectActions.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
 
 export interface AppMenuItemsProps {

@@ -2,16 +2,12 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
-import { toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
-import type { AppCommits } from '../../../shared/model/apps/app.ts'
-import { proxySettings } from '../../../shared/model/apps/proxy.ts'
-import { proxyLabels } from '../../../shared/network/proxyService.ts'
-import { operation, service } from '../../../testing/renderer/apiFixtures.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  type FakeHandlers,
-} from '../../../testing/renderer/renderCluster.tsx'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import type { AppCommits } from '#shared/model/apps/app.ts'
+import { proxySettings } from '#shared/model/apps/proxy.ts'
+import { proxyLabels } from '#shared/network/proxyService.ts'
+import { operation, service } from '#testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
 import { AppPage } from './AppPage.tsx'
 import { AppsPage } from './AppsPage.tsx'
 

@@ -1,8 +1,8 @@
 // Shows which side deploys an app's new commits, and why if it is not the always-on host.
 import { useQuery } from '@tanstack/react-query'
-import type { ClusterHost } from '../../../shared/state/clusterHost.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/clusterHooks.ts'
+import type { ClusterHost } from '#shared/state/clusterHost.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useConnectionId } from '#api/clusterHooks.ts'
 import classes from './Apps.module.css'
 
 export function AutoDeployLocation({

@@ -1,24 +1,24 @@
 // Shows an app's pending commits and its auto-deploy settings.
 import { Button, Switch } from '@mantine/core'
-import { pendingCommits } from '../../../shared/apps/appStateLabels.ts'
-import type { App } from '../../../shared/model/apps/app.ts'
-import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import { DescriptionList } from '../../ui/DescriptionList.tsx'
-import { plainText } from '../../ui/form/inputProps.ts'
-import { useFormState } from '../../ui/form/useFormState.ts'
-import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
-import { Panel } from '../../ui/page/Panel.tsx'
-import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+import { pendingCommits } from '#shared/apps/appStateLabels.ts'
+import type { App } from '#shared/model/apps/app.ts'
+import { useClusterSelect, useConnectionId } from '#api/clusterHooks.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
+import { DescriptionList } from '#ui/DescriptionList.tsx'
+import { plainText } from '#ui/form/inputProps.ts'
+import { useFormState } from '#ui/form/useFormState.ts'
+import { openDialog, type DialogControl } from '#ui/dialog/openDialog.tsx'
+import { Panel } from '#ui/page/Panel.tsx'
+import { RelativeTime } from '#ui/RelativeTime.tsx'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import classes from './Apps.module.css'
 import { formatSource } from './appDisplay.ts'
 import { GitCredentialsForm } from './GitCredentialsForm.tsx'
 import { SettingsForm, validateSettings } from './SettingsForm.tsx'
-import { useClusterHost } from '../../api/useClusterHost.ts'
+import { useClusterHost } from '#api/useClusterHost.ts'
 import { AutoDeployLocation } from './AutoDeployLocation.tsx'
 import {
   useAppCommits,
@@ -27,7 +27,7 @@ import {
   useRunWithoutConfirm,
   useRunningOperation,
 } from './useApps.ts'
-import { ValueInput } from '../../ui/form/ValueInput.tsx'
+import { ValueInput } from '#ui/form/ValueInput.tsx'
 
 interface AutoDeployPanelProps {
   readonly app: App

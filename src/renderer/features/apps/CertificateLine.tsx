@@ -1,10 +1,10 @@
 // Shows when an app's certificate is renewed, or why its site check failed.
 import { useQuery } from '@tanstack/react-query'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/clusterHooks.ts'
-import { siteQuery } from '../../api/queries.ts'
-import { formatAge } from '../../ui/format.ts'
-import { useNow } from '../../ui/useNow.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import { siteQuery } from '#api/queries.ts'
+import { formatAge } from '#ui/format.ts'
+import { useNow } from '#ui/useNow.ts'
 
 export function CertificateLine({ app, domain }: { readonly app: string; readonly domain: string }) {
   const { data: site, error } = useQuery(siteQuery(useClient(), useConnectionId(), app, domain))

@@ -2,15 +2,11 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { Route, Routes, Navigate } from 'react-router'
 import { expect, it } from 'vitest'
-import { toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { service } from '../../../testing/renderer/apiFixtures.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  type FakeHandlers,
-} from '../../../testing/renderer/renderCluster.tsx'
-import { preview } from '../../../testing/renderer/previewFixture.ts'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import { service } from '#testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
+import { preview } from '#testing/renderer/previewFixture.ts'
 import { AppPage } from './AppPage.tsx'
 
 const at = '2026-01-01T10:00:00.000Z'

@@ -1,9 +1,9 @@
 // The fields that choose how Let's Encrypt validates a domain.
 import { Autocomplete, Select, TagsInput } from '@mantine/core'
-import type { DnsChallenge } from '../../../shared/model/apps/proxy.ts'
-import { plainText } from '../../ui/form/inputProps.ts'
-import type { FieldErrors } from '../../ui/form/validation.ts'
-import { ValueInput } from '../../ui/form/ValueInput.tsx'
+import type { DnsChallenge } from '#shared/model/apps/proxy.ts'
+import { plainText } from '#ui/form/inputProps.ts'
+import type { FieldErrors } from '#ui/form/validation.ts'
+import { ValueInput } from '#ui/form/ValueInput.tsx'
 
 const PROVIDER_VARIABLES = new Map([
   ['cloudflare', ['CF_DNS_API_TOKEN']],

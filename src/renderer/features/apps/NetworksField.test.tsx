@@ -2,8 +2,8 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useState } from 'react'
 import { expect, it } from 'vitest'
-import { sampleNetwork, sampleService } from '../../../testing/shared/samples.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { sampleNetwork, sampleService } from '#testing/shared/samples.ts'
+import { accessibilityFindings, renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { NetworksField } from './NetworksField.tsx'
 
 const networks = [

@@ -1,9 +1,9 @@
 // Selects an app's networks and shows which services it can reach on them.
 import { MultiSelect } from '@mantine/core'
-import { readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
-import type { Network } from '../../../shared/model/swarm/network.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { formatList } from '../../ui/format.ts'
+import { readCanaryRecord } from '#shared/apps/appStateLabels.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { formatList } from '#ui/format.ts'
 
 export interface NetworksFieldProps {
   /** The app's name. */

@@ -1,9 +1,9 @@
 // Dialog for setting up Traefik or changing its settings.
 import { Select, Switch, TextInput } from '@mantine/core'
-import { maskDnsValues, type ProxyOptions } from '../../../shared/model/apps/proxy.ts'
-import { plainText } from '../../ui/form/inputProps.ts'
-import { useFormState } from '../../ui/form/useFormState.ts'
-import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
+import { maskDnsValues, type ProxyOptions } from '#shared/model/apps/proxy.ts'
+import { plainText } from '#ui/form/inputProps.ts'
+import { useFormState } from '#ui/form/useFormState.ts'
+import { openDialog, type DialogControl } from '#ui/dialog/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { DnsChallengeFields } from './DnsChallengeFields.tsx'

@@ -1,5 +1,5 @@
 // The form wrapper shared by all app settings dialogs.
-import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
+import type { DialogControl } from '#ui/dialog/openDialog.tsx'
 import { DraftActionForm, type DraftActionFormProps } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 

@@ -1,9 +1,9 @@
 import { screen, within } from '@testing-library/react'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
-import { toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
-import { service, task } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import { service, task } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { AppPage } from './AppPage.tsx'
 
 it('shows the version that still answers as live during an update', async () => {

@@ -1,5 +1,5 @@
 // Display text and statuses for apps, commits and builds.
-import { newCommitOf, pendingCommits } from '../../../shared/apps/appStateLabels.ts'
+import { newCommitOf, pendingCommits } from '#shared/apps/appStateLabels.ts'
 import {
   MAX_COMMITS,
   type App,
@@ -8,8 +8,8 @@ import {
   type AppSource,
   type AppType,
   type AppVersion,
-} from '../../../shared/model/apps/app.ts'
-import type { Status, LabeledStatus } from '../../ui/status/status.ts'
+} from '#shared/model/apps/app.ts'
+import type { Status, LabeledStatus } from '#ui/status/status.ts'
 
 /** Example: `github.com/example/shop · main · web`. */
 export const formatSource = ({ url, ref, path }: AppSource): string =>

@@ -1,8 +1,8 @@
 // The New rule dialog. The user picks a target, then configures the action. Service actions and backups open their
 // usual dialogs, and all other actions open the rule editor.
 import { useState } from 'react'
-import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
-import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
+import type { ClusterSnapshot } from '#api/clusterHooks.ts'
+import { openDialog, type DialogControl } from '#ui/dialog/openDialog.tsx'
 import { ActionDialog } from '../actions/useActionDialog.tsx'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
 import { ActionPicker } from './ActionPicker.tsx'

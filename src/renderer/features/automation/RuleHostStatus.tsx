@@ -1,18 +1,18 @@
 // Shows where automation rules run: on a server that is always on, or on this computer while Swarmdeck is open.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
-import { address } from '../../api/pageUrls.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { backgroundQuery } from '../../api/queries.ts'
-import { useBackgroundJobOwner } from '../../api/useBackgroundJobOwner.ts'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+import { address } from '#api/pageUrls.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { backgroundQuery } from '#api/queries.ts'
+import { useBackgroundJobOwner } from '#api/useBackgroundJobOwner.ts'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useCanAttachHost } from '../alwaysOnHost/useCanAttachHost.ts'
 import classes from './Automation.module.css'
-import { HostNotice } from '../../ui/notice/HostNotice.tsx'
-import { useClusterHost } from '../../api/useClusterHost.ts'
-import type { AutomationState } from '../../../shared/state/automation.ts'
-import { useHasServers } from '../../api/clusterHooks.ts'
+import { HostNotice } from '#ui/notice/HostNotice.tsx'
+import { useClusterHost } from '#api/useClusterHost.ts'
+import type { AutomationState } from '#shared/state/automation.ts'
+import { useHasServers } from '#api/clusterHooks.ts'
 
 export function RuleHostStatus({ rules }: { readonly rules: readonly AutomationState[] }) {
   const client = useClient()

@@ -1,12 +1,12 @@
 // The form fields for one step of an automation rule. If the step's action has its own dialog, only a
 // summary of its settings is shown here.
 import { Button, Checkbox, Input, MultiSelect, Select, TextInput } from '@mantine/core'
-import { allNodes } from '../../../shared/actions/images.ts'
-import { getActionLabels, type Action } from '../../../shared/actions/index.ts'
-import { runsToCompletion } from '../../../shared/model/swarm/service.ts'
-import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
-import type { FieldErrors } from '../../ui/form/validation.ts'
-import { formatList, formatPlural } from '../../ui/format.ts'
+import { allNodes } from '#shared/actions/images.ts'
+import { getActionLabels, type Action } from '#shared/actions/index.ts'
+import { runsToCompletion } from '#shared/model/swarm/service.ts'
+import type { ClusterSnapshot } from '#api/clusterHooks.ts'
+import type { FieldErrors } from '#ui/form/validation.ts'
+import { formatList, formatPlural } from '#ui/format.ts'
 import { searchableSelectProps } from '../../theme/searchableSelectProps.ts'
 import { PruneOptionsFields } from '../images/PruneOptionsFields.tsx'
 import { isScalable, nodeOptions, stacksOf } from './ruleActionOptions.ts'

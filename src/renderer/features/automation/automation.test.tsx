@@ -3,21 +3,17 @@ import userEvent from '@testing-library/user-event'
 import { useEffect } from 'react'
 import { useNavigate } from 'react-router'
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { automationState } from '../../../shared/state/automation.ts'
-import { address } from '../../api/pageUrls.ts'
-import { service } from '../../../testing/renderer/apiFixtures.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  type FakeHandlers,
-} from '../../../testing/renderer/renderCluster.tsx'
-import { fakeDrafts } from '../../../testing/renderer/fakeDrafts.ts'
+import { AppError } from '#shared/errors.ts'
+import { automationState } from '#shared/state/automation.ts'
+import { address } from '#api/pageUrls.ts'
+import { service } from '#testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
+import { fakeDrafts } from '#testing/renderer/fakeDrafts.ts'
 import { InitialTriggerContext } from '../ruleTriggers/useTrigger.ts'
 import { AutomationPage } from './AutomationPage.tsx'
 import { RuleEditor } from './RuleEditor.tsx'
-import { stub } from '../../../testing/stub.ts'
-import { useCluster } from '../../api/clusterHooks.ts'
+import { stub } from '#testing/stub.ts'
+import { useCluster } from '#api/clusterHooks.ts'
 
 const when = { kind: 'schedule', words: 'daily at 03:00', cron: '0 3 * * *', timeZone: 'Asia/Tokyo' }
 const scale = { kind: 'service.scale', service: 'web', replicas: 2, stackFile: true }

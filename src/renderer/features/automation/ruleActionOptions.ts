@@ -1,11 +1,11 @@
 // The actions that a rule can run, each with its default settings.
-import { hasRequiredRole } from '../../../shared/access/access.ts'
-import { DEFAULT_EXEC_TIMEOUT_SECONDS } from '../../../shared/actions/exec.ts'
-import { allNodes, freeSpace } from '../../../shared/actions/images.ts'
-import { getAffectedResources, getRequiredRole, type Action } from '../../../shared/actions/index.ts'
-import { isJob, runsToCompletion, type Service } from '../../../shared/model/swarm/service.ts'
-import { defaultVerifyImage } from '../../../shared/model/setup/setupChoices.ts'
-import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
+import { hasRequiredRole } from '#shared/access/access.ts'
+import { DEFAULT_EXEC_TIMEOUT_SECONDS } from '#shared/actions/exec.ts'
+import { allNodes, freeSpace } from '#shared/actions/images.ts'
+import { getAffectedResources, getRequiredRole, type Action } from '#shared/actions/index.ts'
+import { isJob, runsToCompletion, type Service } from '#shared/model/swarm/service.ts'
+import { defaultVerifyImage } from '#shared/model/setup/setupChoices.ts'
+import type { ClusterSnapshot } from '#api/clusterHooks.ts'
 
 interface Option {
   readonly value: string

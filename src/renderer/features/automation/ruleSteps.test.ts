@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { action } from '../../../shared/actions/index.ts'
+import { action } from '#shared/actions/index.ts'
 import { applyEditedActions, toSteps, withTargets } from './ruleSteps.ts'
 
 const update = (service: string, more: object = {}) =>

@@ -1,9 +1,9 @@
 // Groups a rule's actions into steps for the rule editor. Consecutive actions form one step if they differ
 // only in their service or node.
-import { allNodes } from '../../../shared/actions/images.ts'
-import type { Action } from '../../../shared/actions/index.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { FieldErrors } from '../../ui/form/validation.ts'
+import { allNodes } from '#shared/actions/images.ts'
+import type { Action } from '#shared/actions/index.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { FieldErrors } from '#ui/form/validation.ts'
 import { validateAction } from '../actions/validateAction.ts'
 
 export interface RuleStep {

@@ -1,13 +1,13 @@
 // Asks the user to confirm that an empty or unusually small backup is expected. Until the user confirms, the
 // last full-size backup is protected from automatic deletion.
 import { useMutation } from '@tanstack/react-query'
-import type { Consequence } from '../../../shared/state/operation.ts'
-import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { ConfirmForm } from '../../ui/dialog/ConfirmForm.tsx'
-import { formatBytes, formatExact } from '../../ui/format.ts'
-import { openDialog } from '../../ui/dialog/openDialog.tsx'
+import type { Consequence } from '#shared/state/operation.ts'
+import type { DataWithBackups } from '#shared/storage/backupOverview.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { ConfirmForm } from '#ui/dialog/ConfirmForm.tsx'
+import { formatBytes, formatExact } from '#ui/format.ts'
+import { openDialog } from '#ui/dialog/openDialog.tsx'
 
 export const openAcceptSize = (connectionId: string, data: DataWithBackups, onAccepted: () => void): void =>
   openDialog(`Is the backup size of ${data.name} OK?`, ({ close }) => (

@@ -1,9 +1,9 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { dataWithBackups, destinationState } from '../../../testing/renderer/backupFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { dataWithBackups, destinationState } from '#testing/renderer/backupFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { InitialTriggerContext } from '../ruleTriggers/useTrigger.ts'
 import { BackUpDialog, type BackUpDialogProps } from './BackUpDialog.tsx'
 

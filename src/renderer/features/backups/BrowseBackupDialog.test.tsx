@@ -1,8 +1,8 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { AppError } from '#shared/errors.ts'
+import { accessibilityFindings, renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { BrowseBackupDialog } from './BrowseBackupDialog.tsx'
 
 const at = '2026-01-01T10:00:00.000Z'

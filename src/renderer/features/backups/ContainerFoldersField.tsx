@@ -1,5 +1,5 @@
 import { Checkbox } from '@mantine/core'
-import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
+import type { DataWithBackups } from '#shared/storage/backupOverview.ts'
 import { findContainerFolders, type BackupScope } from './hostFolders.ts'
 
 interface ContainerFoldersFieldProps {

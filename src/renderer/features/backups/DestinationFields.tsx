@@ -9,11 +9,11 @@ import {
   Switch,
   TextInput,
 } from '@mantine/core'
-import { isLoopbackUrl } from '../../../shared/util/loopback.ts'
-import { plainText } from '../../ui/form/inputProps.ts'
-import type { FormState } from '../../ui/form/useFormState.ts'
-import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import { PathInput } from '../../ui/form/PathInput.tsx'
+import { isLoopbackUrl } from '#shared/util/loopback.ts'
+import { plainText } from '#ui/form/inputProps.ts'
+import type { FormState } from '#ui/form/useFormState.ts'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
+import { PathInput } from '#ui/form/PathInput.tsx'
 import { JumpHostFields } from '../connections/JumpHostFields.tsx'
 import { hostKeyOf } from '../connections/sshErrorDetails.ts'
 import { SshHostFields } from '../connections/SshHostFields.tsx'

@@ -1,9 +1,9 @@
 // A form for adding or editing a backup destination. The destination is tested before it is saved.
 import { PasswordInput, TextInput } from '@mantine/core'
-import type { DestinationState } from '../../../shared/storage/backupOverview.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { DialogFooter } from '../../ui/form/DialogForm.tsx'
-import { useFormState } from '../../ui/form/useFormState.ts'
+import type { DestinationState } from '#shared/storage/backupOverview.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { DialogFooter } from '#ui/form/DialogForm.tsx'
+import { useFormState } from '#ui/form/useFormState.ts'
 import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import dialog from '../connections/Dialog.module.css'
 import {

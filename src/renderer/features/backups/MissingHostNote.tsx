@@ -1,6 +1,6 @@
-import { isHostMissing } from '../../../shared/state/clusterHost.ts'
-import { useClusterHost } from '../../api/useClusterHost.ts'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+import { isHostMissing } from '#shared/state/clusterHost.ts'
+import { useClusterHost } from '#api/useClusterHost.ts'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 
 /** For dialogs. The page behind them gives the reason and the remedy. */
 export function MissingHostNote({ connectionId }: { readonly connectionId: string }) {

@@ -1,9 +1,9 @@
 // Warns about a destination on a node that holds data, because one disk failure would take the data and its backups.
-import type { DestinationState } from '../../../shared/storage/backupOverview.ts'
-import { useLiveCluster, useLiveValue } from '../../api/clusterHooks.ts'
-import type { ClusterStore } from '../../api/clusterStore.ts'
-import { ConsequenceList } from '../../ui/dialog/ConsequenceList.tsx'
-import { formatList } from '../../ui/format.ts'
+import type { DestinationState } from '#shared/storage/backupOverview.ts'
+import { useLiveCluster, useLiveValue } from '#api/clusterHooks.ts'
+import type { ClusterStore } from '#api/clusterStore.ts'
+import { ConsequenceList } from '#ui/dialog/ConsequenceList.tsx'
+import { formatList } from '#ui/format.ts'
 import { useBackups } from './useBackups.ts'
 
 /** Returns the name or address of the machine that stores the backups. */

@@ -1,18 +1,18 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type { DestinationDraft } from '../../../shared/model/data/backupDestination.ts'
-import type { AutomationDraft } from '../../../shared/state/automation.ts'
-import type { DestinationState } from '../../../shared/storage/backupOverview.ts'
-import { change } from '../../../testing/renderer/apiFixtures.ts'
-import { backupRule, dataWithBackups, destinationState } from '../../../testing/renderer/backupFixtures.ts'
+import { AppError } from '#shared/errors.ts'
+import type { DestinationDraft } from '#shared/model/data/backupDestination.ts'
+import type { AutomationDraft } from '#shared/state/automation.ts'
+import type { DestinationState } from '#shared/storage/backupOverview.ts'
+import { change } from '#testing/renderer/apiFixtures.ts'
+import { backupRule, dataWithBackups, destinationState } from '#testing/renderer/backupFixtures.ts'
 import {
   accessibilityFindings,
   renderCluster,
   threeManagers,
   type FakeHandlers,
-} from '../../../testing/renderer/renderCluster.tsx'
+} from '#testing/renderer/renderCluster.tsx'
 import { SetUpBackupsDialog } from './SetUpBackupsDialog.tsx'
 
 const run = {

@@ -2,12 +2,12 @@
 import { Button } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
-import type { AutomationRule } from '../../../shared/state/automation.ts'
-import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { formatBytes, formatList, formatPlural } from '../../ui/format.ts'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import type { AutomationRule } from '#shared/state/automation.ts'
+import type { DataWithBackups } from '#shared/storage/backupOverview.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { formatBytes, formatList, formatPlural } from '#ui/format.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
+import { notifyError } from '#ui/notice/notifyError.ts'
 import notice from '../nodeConnections/UnreachableNodesNotice.module.css'
 import {
   addFolders,

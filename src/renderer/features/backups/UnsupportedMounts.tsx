@@ -1,9 +1,9 @@
 // Lists the mounts that cannot be backed up, so the user knows that they are skipped.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
-import type { UnsupportedMount } from '../../../shared/storage/backup.ts'
-import { formatPlural } from '../../ui/format.ts'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import type { UnsupportedMount } from '#shared/storage/backup.ts'
+import { formatPlural } from '#ui/format.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
 import notice from '../nodeConnections/UnreachableNodesNotice.module.css'
 import classes from './Backups.module.css'
 

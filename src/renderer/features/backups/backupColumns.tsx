@@ -1,12 +1,12 @@
 import { Button } from '@mantine/core'
-import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
-import { Dash } from '../../ui/Dash.tsx'
-import { formatBytes } from '../../ui/format.ts'
-import { ObjectName } from '../../ui/ObjectName.tsx'
-import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
-import type { Column } from '../../ui/table/column.ts'
-import typography from '../../ui/typography.module.css'
+import type { DataWithBackups } from '#shared/storage/backupOverview.ts'
+import { Dash } from '#ui/Dash.tsx'
+import { formatBytes } from '#ui/format.ts'
+import { ObjectName } from '#ui/ObjectName.tsx'
+import { RelativeTime } from '#ui/RelativeTime.tsx'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
+import type { Column } from '#ui/table/column.ts'
+import typography from '#ui/typography.module.css'
 import {
   formatDestinations,
   formatDataKind,

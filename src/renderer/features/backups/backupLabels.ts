@@ -1,12 +1,8 @@
 // Labels and formatting for backups and the data they cover.
-import { isSound, type DataKind, type DataSource } from '../../../shared/storage/backup.ts'
-import type {
-  DataWithBackups,
-  BackupSummary,
-  DestinationState,
-} from '../../../shared/storage/backupOverview.ts'
-import { isHostPath } from '../../../shared/storage/hostPaths.ts'
-import type { LabeledStatus } from '../../ui/status/status.ts'
+import { isSound, type DataKind, type DataSource } from '#shared/storage/backup.ts'
+import type { DataWithBackups, BackupSummary, DestinationState } from '#shared/storage/backupOverview.ts'
+import { isHostPath } from '#shared/storage/hostPaths.ts'
+import type { LabeledStatus } from '#ui/status/status.ts'
 
 const states: Readonly<Record<DataWithBackups['state'], LabeledStatus>> = {
   untrusted: { status: 'bad', word: 'Test failed' },

@@ -1,6 +1,6 @@
 // The options of a backup that the backup dialog and the setup dialog share.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { cleanSource } from '../../../shared/storage/hostPaths.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { cleanSource } from '#shared/storage/hostPaths.ts'
 
 export type BackupAction = ActionOf<'backup.create'>
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { destinationState } from '../../../testing/renderer/backupFixtures.ts'
+import { destinationState } from '#testing/renderer/backupFixtures.ts'
 import { nameDestination, toFormValues, validateValues } from './destinationValues.ts'
 
 const saved = [destinationState({ name: 'Vault', place: { kind: 'folder', path: '/mnt/vault' } })]

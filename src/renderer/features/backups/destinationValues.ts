@@ -1,14 +1,14 @@
 // The values of the destination fields, and their conversion to a destination that can be saved.
-import type { AppErrorData } from '../../../shared/errors.ts'
+import type { AppErrorData } from '#shared/errors.ts'
 import {
   backupLocation,
   destinationDraft,
   INCREMENTAL_NEEDS_PASSPHRASE,
   type BackupLocation,
-} from '../../../shared/model/data/backupDestination.ts'
-import type { DestinationState } from '../../../shared/storage/backupOverview.ts'
-import { isLoopbackHost, isLoopbackUrl } from '../../../shared/util/loopback.ts'
-import type { FieldErrors, Validated } from '../../ui/form/validation.ts'
+} from '#shared/model/data/backupDestination.ts'
+import type { DestinationState } from '#shared/storage/backupOverview.ts'
+import { isLoopbackHost, isLoopbackUrl } from '#shared/util/loopback.ts'
+import type { FieldErrors, Validated } from '#ui/form/validation.ts'
 import {
   emptyForm,
   expandForm,

@@ -3,18 +3,18 @@ import { act, screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useSyncExternalStore } from 'react'
 import { describe, expect, it, vi } from 'vitest'
-import { backUpData } from '../../../shared/actions/backups.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { automationState } from '../../../shared/state/automation.ts'
-import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
-import { change, service } from '../../../testing/renderer/apiFixtures.ts'
+import { backUpData } from '#shared/actions/backups.ts'
+import { AppError } from '#shared/errors.ts'
+import { automationState } from '#shared/state/automation.ts'
+import type { DataWithBackups } from '#shared/storage/backupOverview.ts'
+import { change, service } from '#testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,
   renderCluster,
   threeManagers,
   type FakeHandlers,
-} from '../../../testing/renderer/renderCluster.tsx'
-import { useLiveCluster } from '../../api/clusterHooks.ts'
+} from '#testing/renderer/renderCluster.tsx'
+import { useLiveCluster } from '#api/clusterHooks.ts'
 import { BackUpDialog, type BackUpDialogProps } from './BackUpDialog.tsx'
 import { RestoreDialog } from './RestoreDialog.tsx'
 import { SkippedHostFolders } from './SkippedHostFolders.tsx'

@@ -1,8 +1,8 @@
 // Finds the host folders that a backup includes or skips.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { includesType, isLeftOut, matchesSource } from '../../../shared/storage/backup.ts'
-import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
-import { cleanSource, isHostPath } from '../../../shared/storage/hostPaths.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { includesType, isLeftOut, matchesSource } from '#shared/storage/backup.ts'
+import type { DataWithBackups } from '#shared/storage/backupOverview.ts'
+import { cleanSource, isHostPath } from '#shared/storage/hostPaths.ts'
 
 export type BackupScope = Pick<
   ActionOf<'backup.create'>,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { BackupSummary } from '../../../shared/storage/backupOverview.ts'
-import { sampleNode, sampleService } from '../../../testing/shared/samples.ts'
+import type { BackupSummary } from '#shared/storage/backupOverview.ts'
+import { sampleNode, sampleService } from '#testing/shared/samples.ts'
 import { initialRestoreOptions } from './initialRestoreOptions.ts'
 
 const at = '2026-01-01T00:00:00.000Z'

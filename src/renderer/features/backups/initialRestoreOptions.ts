@@ -1,10 +1,10 @@
 // Default values for the restore dialog.
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { isHostPath } from '../../../shared/storage/hostPaths.ts'
-import { isUsable } from '../../../shared/storage/backup.ts'
-import type { DataWithBackups, BackupSummary } from '../../../shared/storage/backupOverview.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { isHostPath } from '#shared/storage/hostPaths.ts'
+import { isUsable } from '#shared/storage/backup.ts'
+import type { DataWithBackups, BackupSummary } from '#shared/storage/backupOverview.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 import { findLastGoodBackup } from './backupLabels.ts'
 
 interface RestoreDefaults {

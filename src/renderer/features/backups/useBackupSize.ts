@@ -1,8 +1,8 @@
 import { useCallback } from 'react'
-import type { Client } from '../../../shared/contract/index.ts'
-import { includesType, isLeftOut } from '../../../shared/storage/backup.ts'
-import { isWithin } from '../../../shared/storage/hostPaths.ts'
-import { useNodeScan } from '../../api/useNodeScan.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { includesType, isLeftOut } from '#shared/storage/backup.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import { useNodeScan } from '#api/useNodeScan.ts'
 import type { BackupScope } from './hostFolders.ts'
 import { toPathsOnNodes, useHostPathSize } from './useHostPathSize.ts'
 

@@ -1,14 +1,14 @@
 // Loads a cluster's volumes and databases with their backups, and refreshes them every minute.
 import { queryOptions } from '@tanstack/react-query'
 import { useCallback, useMemo } from 'react'
-import type { Client } from '../../../shared/contract/index.ts'
-import type { BackupOverview } from '../../../shared/storage/backupOverview.ts'
-import type { AutomationState } from '../../../shared/state/automation.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnections } from '../../api/clusterHooks.ts'
-import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
-import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
-import { useClusterHost } from '../../api/useClusterHost.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { BackupOverview } from '#shared/storage/backupOverview.ts'
+import type { AutomationState } from '#shared/state/automation.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useConnections } from '#api/clusterHooks.ts'
+import { useLatestStreamItem } from '#api/useLatestStreamItem.ts'
+import { useNodeScan, type NodeScan } from '#api/useNodeScan.ts'
+import { useClusterHost } from '#api/useClusterHost.ts'
 
 export function useBackups(connectionId: string): NodeScan<BackupOverview> {
   const read = useCallback(

@@ -1,10 +1,10 @@
 // Measures host paths on their nodes, and adds up the results.
 import { useQueries } from '@tanstack/react-query'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import type { ClusterData } from '../../../shared/storage/backup.ts'
-import type { HostPathSize } from '../../../shared/storage/backupOverview.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/keepStreamOpen.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { ClusterData } from '#shared/storage/backup.ts'
+import type { HostPathSize } from '#shared/storage/backupOverview.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
 
 export interface PathOnNode {
   readonly node: string

@@ -1,8 +1,8 @@
 import { useQuery } from '@tanstack/react-query'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useDesktop } from '../../api/desktop.ts'
-import { backgroundQuery } from '../../api/queries.ts'
-import { useClusterHost } from '../../api/useClusterHost.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useDesktop } from '#api/desktop.ts'
+import { backgroundQuery } from '#api/queries.ts'
+import { useClusterHost } from '#api/useClusterHost.ts'
 
 /** Names the machine that runs this Swarmdeck, for use after "on". */
 export function useOwnName(): string {

@@ -1,6 +1,6 @@
 import { screen, within } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { BackupsPage } from './BackupsPage.tsx'
 
 it('offers only the setup before the first backup, and a way to existing backups', async () => {

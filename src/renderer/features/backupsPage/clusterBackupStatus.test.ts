@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type { BackupSummary, DataWithBackups } from '../../../shared/storage/backupOverview.ts'
-import { backupRule, dataWithBackups, destinationState } from '../../../testing/renderer/backupFixtures.ts'
-import { stub } from '../../../testing/stub.ts'
+import { AppError } from '#shared/errors.ts'
+import type { BackupSummary, DataWithBackups } from '#shared/storage/backupOverview.ts'
+import { backupRule, dataWithBackups, destinationState } from '#testing/renderer/backupFixtures.ts'
+import { stub } from '#testing/stub.ts'
 import { getClusterBackupStatus, type BackupStatusInput } from './clusterBackupStatus.ts'
 
 const day = (number: number): string => `2026-01-0${number}T03:00:00.000Z`

@@ -1,6 +1,6 @@
 // Combines a cluster's data backups, cluster definitions and backup rules into one status.
-import type { AutomationState } from '../../../shared/state/automation.ts'
-import { isDamaged } from '../../../shared/storage/backup.ts'
+import type { AutomationState } from '#shared/state/automation.ts'
+import { isDamaged } from '#shared/storage/backup.ts'
 import {
   isAvailable,
   isOldBackup,
@@ -8,9 +8,9 @@ import {
   type BackupOverview,
   type DataWithBackups,
   type DestinationState,
-} from '../../../shared/storage/backupOverview.ts'
-import type { DefinitionSummary } from '../../../shared/storage/clusterDefinitionManifest.ts'
-import { formatList } from '../../ui/format.ts'
+} from '#shared/storage/backupOverview.ts'
+import type { DefinitionSummary } from '#shared/storage/clusterDefinitionManifest.ts'
+import { formatList } from '#ui/format.ts'
 import { findLastGoodBackup, getDataStatus, stateOrder } from '../backups/backupLabels.ts'
 import { getDefinitionStatus } from '../backups/clusterRebuild/selectClusterDefinition.ts'
 

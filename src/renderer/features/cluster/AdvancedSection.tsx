@@ -1,6 +1,6 @@
 // Folds the certificates and Raft settings. They stay mounted, so that a warning or the palette can unfold them.
 import { useCallback, useRef } from 'react'
-import { useOpenLink } from '../../ui/navigation/useOpenLink.ts'
+import { useOpenLink } from '#ui/navigation/useOpenLink.ts'
 import { CertificatesPanel } from './CertificatesPanel.tsx'
 import classes from './Cluster.module.css'
 import { RaftPanel, type RaftPanelProps } from './RaftPanel.tsx'

@@ -1,16 +1,12 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  type FakeHandlers,
-} from '../../../testing/renderer/renderCluster.tsx'
+import { AppError } from '#shared/errors.ts'
+import { connection } from '#testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
 import { AutolockPanel } from './AutolockPanel.tsx'
-import { details, operation } from '../../../testing/renderer/clusterFixtures.ts'
-import { preview } from '../../../testing/renderer/previewFixture.ts'
+import { details, operation } from '#testing/renderer/clusterFixtures.ts'
+import { preview } from '#testing/renderer/previewFixture.ts'
 
 const key = 'SWMKEY-1-abcdefghijklmnopqrstuvwxyz'
 const running = operation({

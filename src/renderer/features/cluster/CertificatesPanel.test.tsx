@@ -1,14 +1,14 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type { NodeCertificate } from '../../../shared/model/swarm/swarm.ts'
-import { applyClusterChanges, emptySnapshot } from '../../api/applyClusterChanges.ts'
-import { change, connection, node } from '../../../testing/renderer/apiFixtures.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { AppError } from '#shared/errors.ts'
+import type { NodeCertificate } from '#shared/model/swarm/swarm.ts'
+import { applyClusterChanges, emptySnapshot } from '#api/applyClusterChanges.ts'
+import { change, connection, node } from '#testing/renderer/apiFixtures.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { accessibilityFindings, renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { CertificatesPanel } from './CertificatesPanel.tsx'
-import { certificate, details, operation } from '../../../testing/renderer/clusterFixtures.ts'
+import { certificate, details, operation } from '#testing/renderer/clusterFixtures.ts'
 
 const DAY_MS = 86_400_000
 const expiringIn = (hostname: string, days: number, overrides: Partial<NodeCertificate> = {}) =>

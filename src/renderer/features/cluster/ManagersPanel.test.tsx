@@ -1,11 +1,7 @@
 import { screen, within } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { health, node } from '../../../testing/renderer/apiFixtures.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  threeManagers,
-} from '../../../testing/renderer/renderCluster.tsx'
+import { health, node } from '#testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, renderCluster, threeManagers } from '#testing/renderer/renderCluster.tsx'
 import { EnginesPanel } from './ClusterPage.tsx'
 import { ManagersPanel } from './ManagersPanel.tsx'
 

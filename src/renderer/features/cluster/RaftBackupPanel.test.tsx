@@ -1,17 +1,17 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { connection, node } from '../../../testing/renderer/apiFixtures.ts'
+import { AppError } from '#shared/errors.ts'
+import { connection, node } from '#testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,
   renderCluster,
   type FakeHandlers,
   type RenderClusterOptions,
-} from '../../../testing/renderer/renderCluster.tsx'
+} from '#testing/renderer/renderCluster.tsx'
 import { RaftBackupPanel } from './RaftBackupPanel.tsx'
-import { backup, operation } from '../../../testing/renderer/clusterFixtures.ts'
-import { preview } from '../../../testing/renderer/previewFixture.ts'
+import { backup, operation } from '#testing/renderer/clusterFixtures.ts'
+import { preview } from '#testing/renderer/previewFixture.ts'
 
 const nineDaysAgo = new Date(Date.now() - 9 * 86_400_000).toISOString()
 const list = [

@@ -1,15 +1,11 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  type FakeHandlers,
-} from '../../../testing/renderer/renderCluster.tsx'
-import { details, operation, settings } from '../../../testing/renderer/clusterFixtures.ts'
-import { preview } from '../../../testing/renderer/previewFixture.ts'
+import { AppError } from '#shared/errors.ts'
+import { connection } from '#testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
+import { details, operation, settings } from '#testing/renderer/clusterFixtures.ts'
+import { preview } from '#testing/renderer/previewFixture.ts'
 import { RaftPanel } from './RaftPanel.tsx'
 
 const answers: FakeHandlers = {

@@ -1,7 +1,7 @@
 import { act, fireEvent, screen, waitFor } from '@testing-library/react'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { preview } from '../../../testing/renderer/previewFixture.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { preview } from '#testing/renderer/previewFixture.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { RecoveryActionForm } from './RecoveryActionForm.tsx'
 
 it('keeps the title of its action while a field is invalid', async () => {

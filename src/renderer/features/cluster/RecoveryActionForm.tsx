@@ -2,10 +2,10 @@
 // key. The unlock key is never stored in the query cache.
 import { PasswordInput, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { monoText } from '../../ui/form/inputProps.ts'
-import { useFormState } from '../../ui/form/useFormState.ts'
-import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
+import type { Operation } from '#shared/state/operation.ts'
+import { monoText } from '#ui/form/inputProps.ts'
+import { useFormState } from '#ui/form/useFormState.ts'
+import type { DialogControl } from '#ui/dialog/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { node } from '../../../testing/renderer/apiFixtures.ts'
+import { node } from '#testing/renderer/apiFixtures.ts'
 import { backupChoices, backupFileName, backupKeepsQuorum } from './raftBackupHelpers.ts'
 import {
   certificateRows,
@@ -8,8 +8,8 @@ import {
   nextToExpire,
   soonestFirst,
 } from '../nodes/certificateExpiry.ts'
-import { ready } from '../../../testing/renderer/nodeFixtures.ts'
-import { backup, certificate } from '../../../testing/renderer/clusterFixtures.ts'
+import { ready } from '#testing/renderer/nodeFixtures.ts'
+import { backup, certificate } from '#testing/renderer/clusterFixtures.ts'
 import { engineCounts } from './ClusterPage.tsx'
 import { managerRows, summarizeQuorum } from './ManagersPanel.tsx'
 

@@ -1,5 +1,5 @@
-import type { ClusterHealth } from '../../../shared/state/cluster.ts'
-import type { LabeledStatus } from '../../ui/status/status.ts'
+import type { ClusterHealth } from '#shared/state/cluster.ts'
+import type { LabeledStatus } from '#ui/status/status.ts'
 
 export interface QuorumDescription extends LabeledStatus {
   readonly sentence: string

@@ -1,9 +1,9 @@
 // Helpers for backups of the swarm's Raft state: formatting, and choosing the manager to back up.
-import { byName } from '../../../shared/text/naturalSort.ts'
-import { majority } from '../../../shared/swarm/majority.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
-import type { Backup } from '../../../shared/model/swarm/swarm.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import { majority } from '#shared/swarm/majority.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
 
 export interface BackupChoice {
   readonly id: string

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { settings } from '../../../testing/renderer/clusterFixtures.ts'
+import { settings } from '#testing/renderer/clusterFixtures.ts'
 import {
   changedSettings,
   emptyCa,

@@ -1,6 +1,6 @@
 // Converts between the settings form and `SwarmSettings`.
-import { liveSwarmSettings, swarmSettings, type SwarmSettings } from '../../../shared/model/swarm/swarm.ts'
-import { validate, type Validated } from '../../ui/form/validation.ts'
+import { liveSwarmSettings, swarmSettings, type SwarmSettings } from '#shared/model/swarm/swarm.ts'
+import { validate, type Validated } from '#ui/form/validation.ts'
 
 export const lifetimeUnits = ['minutes', 'hours', 'days'] as const
 export type LifetimeUnit = (typeof lifetimeUnits)[number]

@@ -31,7 +31,7 @@ import {
   ViewPlugin,
 } from '@codemirror/view'
 import { useEffect, useLayoutEffect, useRef } from 'react'
-import type { ComposeProblem } from '../../../shared/model/swarm/stack.ts'
+import type { ComposeProblem } from '#shared/model/swarm/stack.ts'
 import { composeCompletion, composeHover, noNames, type CompletionNames } from './composeLanguageSupport.ts'
 import { codeTheme } from './codeTheme.ts'
 import { isYaml } from './sourceEdits.ts'

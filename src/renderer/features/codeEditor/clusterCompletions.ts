@@ -1,10 +1,10 @@
 // Autocomplete suggestions for the networks, secrets, configs, volumes, images and nodes in the cluster.
 import { snippet, type Completion } from '@codemirror/autocomplete'
 import { isMap, isScalar, type Pair } from 'yaml'
-import { parseYamlDocument } from '../../../shared/yaml/yamlDocument.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Share } from '../../../shared/model/data/networkShare.ts'
-import { shareOptions } from '../../../shared/storage/shareOptions.ts'
+import { parseYamlDocument } from '#shared/yaml/yamlDocument.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Share } from '#shared/model/data/networkShare.ts'
+import { shareOptions } from '#shared/storage/shareOptions.ts'
 
 export interface ClusterNames {
   readonly networks: readonly string[]

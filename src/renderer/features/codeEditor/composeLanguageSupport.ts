@@ -2,7 +2,7 @@
 import type { Completion, CompletionContext, CompletionResult } from '@codemirror/autocomplete'
 import type { EditorState } from '@codemirror/state'
 import { hoverTooltip } from '@codemirror/view'
-import { keyAt, keysUnder } from '../../../shared/compose/composeKeys.ts'
+import { keyAt, keysUnder } from '#shared/compose/composeKeys.ts'
 import { getClusterCompletions, emptyClusterNames, type ClusterNames } from './clusterCompletions.ts'
 import { findKeyAt, getYamlPosition, type YamlPosition } from './yamlPath.ts'
 

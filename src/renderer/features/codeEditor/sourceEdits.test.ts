@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
-import { problem, source } from '../../../testing/stacks/stackFixtures.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { problem, source } from '#testing/stacks/stackFixtures.ts'
 import { findNextProblem, formatProblemCounts, sortProblems } from '../stacks/editor/problemOrder.ts'
 import { findComposeFiles, readFiles } from '../stacks/editor/readFiles.ts'
 import {

@@ -1,7 +1,7 @@
 // Functions that edit a stack's files, merge order, variables and profiles. They never mutate the source.
-import { pinnedImage } from '../../../shared/imageTags.ts'
-import { byName } from '../../../shared/text/naturalSort.ts'
-import type { StackFile, StackSource } from '../../../shared/model/swarm/stack.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { StackFile, StackSource } from '#shared/model/swarm/stack.ts'
 
 export const starterComposeFile = `services:
   web:

@@ -1,16 +1,12 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
-import type { ComposeProject } from '../../../shared/contract/standalone.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  type FakeHandlers,
-} from '../../../testing/renderer/renderCluster.tsx'
-import { operation } from '../../../testing/renderer/clusterFixtures.ts'
-import { preview } from '../../../testing/renderer/previewFixture.ts'
+import type { ComposeProject } from '#shared/contract/standalone.ts'
+import { AppError } from '#shared/errors.ts'
+import { connection } from '#testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
+import { operation } from '#testing/renderer/clusterFixtures.ts'
+import { preview } from '#testing/renderer/previewFixture.ts'
 import { ProjectsPanel } from './ProjectsPanel.tsx'
 
 const shop: ComposeProject = {

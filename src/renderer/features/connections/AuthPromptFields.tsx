@@ -1,7 +1,7 @@
 // Input fields for keyboard-interactive SSH prompts.
 import { PasswordInput, TextInput } from '@mantine/core'
 import type { KeyboardEvent } from 'react'
-import type { AuthPrompt } from '../../../shared/model/connection.ts'
+import type { AuthPrompt } from '#shared/model/connection.ts'
 
 export interface AuthPromptFieldsProps {
   readonly prompts: AuthPrompt['prompts']

@@ -1,9 +1,9 @@
 // Warns that the page has lost its connection to the Swarmdeck backend.
 import { Button } from '@mantine/core'
-import { useApi } from '../../api/ApiProvider.tsx'
-import { useTransportStatus } from '../../api/clusterHooks.ts'
+import { useApi } from '#api/ApiProvider.tsx'
+import { useTransportStatus } from '#api/clusterHooks.ts'
 import { Countdown } from './Countdown.tsx'
-import { Banner } from '../../ui/notice/Banner.tsx'
+import { Banner } from '#ui/notice/Banner.tsx'
 
 export function BackendLostBanner() {
   const api = useApi()

@@ -1,7 +1,7 @@
 // Connects to a cluster. The button has no loading state, because the connection status shows the progress.
 import { Button } from '@mantine/core'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { notifyError } from '#ui/notice/notifyError.ts'
 
 interface ConnectButtonProps {
   readonly connectionId: string

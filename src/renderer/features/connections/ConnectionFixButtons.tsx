@@ -1,8 +1,8 @@
 // Buttons for fixing a failed connection: verify the host key, enter a password, retry or edit the connection.
 // There is deliberately no button to accept a changed or revoked host key.
 import { Button } from '@mantine/core'
-import type { AppErrorData, ErrorCode } from '../../../shared/errors.ts'
-import type { Connection } from '../../../shared/model/connection.ts'
+import type { AppErrorData, ErrorCode } from '#shared/errors.ts'
+import type { Connection } from '#shared/model/connection.ts'
 import { useConnectionDialogs } from './connectionDialogsContext.ts'
 import { openHostKeyChanged } from './HostKeyChanged.tsx'
 import { hopOf, hostKeyOf, needsKeyChoice } from './sshErrorDetails.ts'

@@ -7,14 +7,14 @@ import type {
   Connection,
   ConnectionDraft,
   DiscoveredEndpoint,
-} from '../../../shared/model/connection.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { address } from '../../api/pageUrls.ts'
-import { useConnections } from '../../api/clusterHooks.ts'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import { DialogFooter } from '../../ui/form/DialogForm.tsx'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+} from '#shared/model/connection.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { address } from '#api/pageUrls.ts'
+import { useConnections } from '#api/clusterHooks.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
+import { DialogFooter } from '#ui/form/DialogForm.tsx'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 import { useEndpointForm, ENDPOINT_KINDS } from './useEndpointForm.ts'
 import dialog from './Dialog.module.css'
 import { EndpointFields } from './EndpointFields.tsx'

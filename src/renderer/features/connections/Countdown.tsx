@@ -1,5 +1,5 @@
-import { formatSeconds } from '../../ui/format.ts'
-import { useNow } from '../../ui/useNow.ts'
+import { formatSeconds } from '#ui/format.ts'
+import { useNow } from '#ui/useNow.ts'
 
 /** Shows the time left until `until`, such as `in 24 s`. Shows `now` once the deadline has passed. */
 export function Countdown({ until }: { readonly until: string }) {

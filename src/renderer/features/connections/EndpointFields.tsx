@@ -1,6 +1,6 @@
 import { PasswordInput, TextInput } from '@mantine/core'
-import type { FieldErrors } from '../../ui/form/validation.ts'
-import { PathInput } from '../../ui/form/PathInput.tsx'
+import type { FieldErrors } from '#ui/form/validation.ts'
+import { PathInput } from '#ui/form/PathInput.tsx'
 import { expandTlsAddress, isSameLogin, type ConnectionForm } from './connectionForm.ts'
 import { SshHostFields } from './SshHostFields.tsx'
 import { JumpHostFields } from './JumpHostFields.tsx'

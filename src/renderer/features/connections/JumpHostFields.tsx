@@ -1,8 +1,8 @@
 // Edits the ordered list of SSH jump hosts. Each jump host has separate credentials.
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
-import { AddButton } from '../../ui/AddButton.tsx'
-import type { FieldErrors } from '../../ui/form/validation.ts'
+import { AddButton } from '#ui/AddButton.tsx'
+import type { FieldErrors } from '#ui/form/validation.ts'
 import { emptyHop, type HopForm } from './connectionForm.ts'
 import { SshHostFields } from './SshHostFields.tsx'
 import dialog from './Dialog.module.css'

@@ -1,8 +1,8 @@
 // A path field that suggests the user's existing private keys.
 import { useQuery } from '@tanstack/react-query'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { keyFilesQuery } from '../../api/queries.ts'
-import { PathInput, type PathInputProps } from '../../ui/form/PathInput.tsx'
+import { useClient } from '#api/ApiProvider.tsx'
+import { keyFilesQuery } from '#api/queries.ts'
+import { PathInput, type PathInputProps } from '#ui/form/PathInput.tsx'
 
 type KeyFileFieldProps = Pick<PathInputProps, 'value' | 'onChange' | 'error'> & {
   readonly autoFocus?: boolean

@@ -2,7 +2,7 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useState } from 'react'
 import { expect, it } from 'vitest'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { emptyHop } from './connectionForm.ts'
 import { SshHostFields } from './SshHostFields.tsx'
 

@@ -1,6 +1,6 @@
 // Address and authentication fields for one SSH hop. A hop is either the target host or a jump host.
 import { PasswordInput, Select, TextInput } from '@mantine/core'
-import type { FieldErrors } from '../../ui/form/validation.ts'
+import type { FieldErrors } from '#ui/form/validation.ts'
 import { expandHop, isSameLogin, type AuthKind, type HopForm } from './connectionForm.ts'
 import dialog from './Dialog.module.css'
 import { KeyFileField } from './KeyFileField.tsx'

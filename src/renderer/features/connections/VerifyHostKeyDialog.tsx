@@ -2,14 +2,14 @@
 import { Checkbox, Modal, SegmentedControl, TextInput } from '@mantine/core'
 import { IconKey } from '@tabler/icons-react'
 import { useQueryClient } from '@tanstack/react-query'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { keys } from '../../api/queries.ts'
-import { CommandLine } from '../../ui/CommandLine.tsx'
-import { CopyButton } from '../../ui/CopyButton.tsx'
-import { DialogForm } from '../../ui/form/DialogForm.tsx'
-import { monoText } from '../../ui/form/inputProps.ts'
-import { useFormState } from '../../ui/form/useFormState.ts'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+import { useClient } from '#api/ApiProvider.tsx'
+import { keys } from '#api/queries.ts'
+import { CommandLine } from '#ui/CommandLine.tsx'
+import { CopyButton } from '#ui/CopyButton.tsx'
+import { DialogForm } from '#ui/form/DialogForm.tsx'
+import { monoText } from '#ui/form/inputProps.ts'
+import { useFormState } from '#ui/form/useFormState.ts'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 import {
   compareFingerprint,
   fingerprintGroups,

@@ -1,6 +1,6 @@
 import { createContext, useContext } from 'react'
-import { AppError } from '../../../shared/errors.ts'
-import type { Connection, DiscoveredEndpoint } from '../../../shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Connection, DiscoveredEndpoint } from '#shared/model/connection.ts'
 
 export interface ConnectionDialogActions {
   /** Opens the connection form, optionally prefilled. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { Endpoint } from '../../../shared/model/connection.ts'
+import type { Endpoint } from '#shared/model/connection.ts'
 import {
   emptyForm,
   emptyHop,

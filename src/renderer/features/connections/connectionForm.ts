@@ -1,6 +1,6 @@
 // Converts between the connection form's values and a `ConnectionDraft`, and maps validation errors to fields.
-import { assertNever } from '../../../shared/errors.ts'
-import { parseAddress, parseTarget, type ParsedHop } from '../../../shared/text/sshAddress.ts'
+import { assertNever } from '#shared/errors.ts'
+import { parseAddress, parseTarget, type ParsedHop } from '#shared/text/sshAddress.ts'
 import {
   connectionDraft,
   SUDO_HOP,
@@ -8,8 +8,8 @@ import {
   type ConnectionDraft,
   type Endpoint,
   type SshHop,
-} from '../../../shared/model/connection.ts'
-import type { FieldErrors } from '../../ui/form/validation.ts'
+} from '#shared/model/connection.ts'
+import type { FieldErrors } from '#ui/form/validation.ts'
 
 export type AuthKind = 'auto' | 'agent' | 'key' | 'password' | 'interactive'
 

@@ -1,5 +1,5 @@
-import type { ErrorCode } from '../../../shared/errors.ts'
-import type { Failover } from '../../../shared/model/connection.ts'
+import type { ErrorCode } from '#shared/errors.ts'
+import type { Failover } from '#shared/model/connection.ts'
 
 const states: Readonly<Partial<Record<ErrorCode, string>>> = {
   'swarm.locked': 'is locked',

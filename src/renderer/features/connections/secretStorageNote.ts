@@ -1,7 +1,7 @@
 // Tells the user whether passwords, tokens and webhook URLs are saved across restarts.
 import { useQuery } from '@tanstack/react-query'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { appInfoQuery } from '../../api/queries.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { appInfoQuery } from '#api/queries.ts'
 
 /** A note to show next to a secret field. Empty while loading. */
 export const useSecretStorageNote = (): string =>

@@ -1,6 +1,6 @@
 // Parses the details of SSH errors.
 import { z } from 'zod'
-import type { AppErrorData } from '../../../shared/errors.ts'
+import type { AppErrorData } from '#shared/errors.ts'
 
 const hostKeyDetails = z.object({
   host: z.string(),

@@ -1,4 +1,4 @@
-import type { LinkVia } from '../../../shared/model/connection.ts'
+import type { LinkVia } from '#shared/model/connection.ts'
 
 export const transportLabels: Readonly<Record<LinkVia, string>> = {
   socket: 'through the socket',

@@ -1,5 +1,5 @@
-import type { ConnectionDraft } from '../../../shared/model/connection.ts'
-import { useFormState, type FormState } from '../../ui/form/useFormState.ts'
+import type { ConnectionDraft } from '#shared/model/connection.ts'
+import { useFormState, type FormState } from '#ui/form/useFormState.ts'
 import { fieldOf, expandForm, type ConnectionForm, type validateConnectionForm } from './connectionForm.ts'
 import { hostKeyOf } from './sshErrorDetails.ts'
 

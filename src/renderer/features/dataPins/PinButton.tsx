@@ -1,10 +1,10 @@
 import { Button } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/clusterHooks.ts'
-import { formatPlural } from '../../ui/format.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import { formatPlural } from '#ui/format.ts'
+import { notifyError } from '#ui/notice/notifyError.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 
 /** The change moves no task and can be undone, so the dialog opens only if the user has something to read. */

@@ -1,7 +1,7 @@
 import { screen, waitFor } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { connection, service, task } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { connection, service, task } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { PinOffer } from './PinOffer.tsx'
 
 it.each([{ readOnly: true }, { role: 'viewer' }] as const)(

@@ -1,7 +1,7 @@
 // Offers to pin services while a node is being added.
 import { useState } from 'react'
-import { ClusterContext, useClusterSelect, useLiveCluster } from '../../api/clusterHooks.ts'
-import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
+import { ClusterContext, useClusterSelect, useLiveCluster } from '#api/clusterHooks.ts'
+import { AttentionNotice } from '#ui/notice/AttentionNotice.tsx'
 import { PinButton } from './PinButton.tsx'
 import { usePinSuggestion } from './usePinSuggestion.ts'
 import { ExportReminder } from '../storage/ExportReminder.tsx'

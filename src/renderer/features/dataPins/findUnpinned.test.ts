@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { TEMPORARY_LABEL, type Service } from '../../../shared/model/swarm/service.ts'
-import { service, task, node } from '../../../testing/renderer/apiFixtures.ts'
-import { stub } from '../../../testing/stub.ts'
+import { TEMPORARY_LABEL, type Service } from '#shared/model/swarm/service.ts'
+import { service, task, node } from '#testing/renderer/apiFixtures.ts'
+import { stub } from '#testing/stub.ts'
 import { findUnpinned } from './findUnpinned.ts'
 
 const db = service({

@@ -1,14 +1,14 @@
-import { readPreviewMark } from '../../../shared/apps/appPreviews.ts'
-import { readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
-import { isCache } from '../../../shared/databases/isCache.ts'
+import { readPreviewMark } from '#shared/apps/appPreviews.ts'
+import { readCanaryRecord } from '#shared/apps/appStateLabels.ts'
+import { isCache } from '#shared/databases/isCache.ts'
 import {
   isUpdateInProgress,
   runsToCompletion,
   TEMPORARY_LABEL,
   type Service,
-} from '../../../shared/model/swarm/service.ts'
-import { needsPin } from '../../../shared/swarm/dataPin.ts'
-import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
+} from '#shared/model/swarm/service.ts'
+import { needsPin } from '#shared/swarm/dataPin.ts'
+import type { ClusterObjects } from '#api/applyClusterChanges.ts'
 
 const keepsData = (service: Service): boolean =>
   !isCache(service) &&

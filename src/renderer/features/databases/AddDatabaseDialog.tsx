@@ -7,20 +7,20 @@ import {
   offeredImages,
   defaultImage,
   type DatabaseEngine,
-} from '../../../shared/databases/databaseEngines.ts'
+} from '#shared/databases/databaseEngines.ts'
 import {
   listRetainedSecrets,
   sortNodesByFreeSpace,
   defaultDatabaseName,
   variableNames,
-} from '../../../shared/databases/databaseStateLabels.ts'
-import { withoutDigest } from '../../../shared/text/strings.ts'
-import { ClusterContext, useCluster } from '../../api/clusterHooks.ts'
-import type { ClusterStore } from '../../api/clusterStore.ts'
-import { plainText } from '../../ui/form/inputProps.ts'
-import { useFormState } from '../../ui/form/useFormState.ts'
-import { formatBytes } from '../../ui/format.ts'
-import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
+} from '#shared/databases/databaseStateLabels.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
+import { ClusterContext, useCluster } from '#api/clusterHooks.ts'
+import type { ClusterStore } from '#api/clusterStore.ts'
+import { plainText } from '#ui/form/inputProps.ts'
+import { useFormState } from '#ui/form/useFormState.ts'
+import { formatBytes } from '#ui/format.ts'
+import { openDialog, type DialogControl } from '#ui/dialog/openDialog.tsx'
 import { useSecretsAndConfigs } from '../secrets/useSecretsAndConfigs.ts'
 import { useFreeDiskSpace } from '../metrics/useFreeDiskSpace.ts'
 import { AccessFields, DatabaseActionForm, type Access } from './DatabaseActionForm.tsx'

@@ -1,7 +1,7 @@
 // Attaches a database to an app, or changes the environment variables that the app uses to connect to it.
-import type { AppDatabase } from '../../../shared/databases/databaseStateLabels.ts'
-import { useFormState } from '../../ui/form/useFormState.ts'
-import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
+import type { AppDatabase } from '#shared/databases/databaseStateLabels.ts'
+import { useFormState } from '#ui/form/useFormState.ts'
+import { openDialog, type DialogControl } from '#ui/dialog/openDialog.tsx'
 import { AccessFields, DatabaseActionForm, type Access } from './DatabaseActionForm.tsx'
 
 export const openAttach = (connectionId: string, database: AppDatabase, app: string): void =>

@@ -1,7 +1,7 @@
 import { screen, waitFor } from '@testing-library/react'
 import { expect, test, vi } from 'vitest'
-import { operation } from '../../../testing/renderer/clusterFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { operation } from '#testing/renderer/clusterFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { useDatabaseBackups } from './DatabaseBackups.tsx'
 
 function CoveringRule() {

@@ -1,8 +1,8 @@
 import { screen } from '@testing-library/react'
 import { expect, test } from 'vitest'
-import { maskForViewer } from '../../../shared/access/maskForViewer.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { stub } from '../../../testing/stub.ts'
+import { maskForViewer } from '#shared/access/maskForViewer.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
+import { stub } from '#testing/stub.ts'
 import { Connection } from './DatabaseList.tsx'
 
 test.each([

@@ -1,17 +1,17 @@
 import { Button, Menu } from '@mantine/core'
 import { IconChevronDown } from '@tabler/icons-react'
-import { isApp } from '../../../shared/apps/appStateLabels.ts'
-import { databaseEngine, engines } from '../../../shared/databases/databaseEngines.ts'
+import { isApp } from '#shared/apps/appStateLabels.ts'
+import { databaseEngine, engines } from '#shared/databases/databaseEngines.ts'
 import {
   readDatabaseRecord,
   databasesOf,
   sharesNetwork,
   type AppDatabase,
-} from '../../../shared/databases/databaseStateLabels.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { useCluster, useClusterStore } from '../../api/clusterHooks.ts'
-import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { Panel } from '../../ui/page/Panel.tsx'
+} from '#shared/databases/databaseStateLabels.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { useCluster, useClusterStore } from '#api/clusterHooks.ts'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
+import { Panel } from '#ui/page/Panel.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { openAddDatabase } from './AddDatabaseDialog.tsx'
 import { openAttach } from './AttachDatabaseDialog.tsx'

@@ -1,8 +1,8 @@
 // A dialog that removes a database and, optionally, its data.
 import { Checkbox } from '@mantine/core'
 import { useMemo } from 'react'
-import { useFormState } from '../../ui/form/useFormState.ts'
-import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
+import { useFormState } from '#ui/form/useFormState.ts'
+import { openDialog, type DialogControl } from '#ui/dialog/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 
 export const openRemoveDatabase = (connectionId: string, service: string): void =>

@@ -2,9 +2,9 @@
 // image update that would change a database's major version.
 import { Button } from '@mantine/core'
 import { z } from 'zod'
-import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import { serviceOf, useLiveCluster } from '../../api/clusterHooks.ts'
+import { readDatabaseRecord } from '#shared/databases/databaseStateLabels.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import { serviceOf, useLiveCluster } from '#api/clusterHooks.ts'
 import { openUpgrade } from './UpgradeDialog.tsx'
 
 const upgradeDetails = z.object({ service: z.string(), image: z.string() })

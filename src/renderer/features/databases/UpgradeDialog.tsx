@@ -1,11 +1,11 @@
 // Upgrades a database to a new major version. It preselects the newest version that can import the current data.
 import { Autocomplete } from '@mantine/core'
-import { upgradeImages, findUpgradeProblem } from '../../../shared/databases/databaseEngines.ts'
-import type { AppDatabase } from '../../../shared/databases/databaseStateLabels.ts'
-import { withoutDigest } from '../../../shared/text/strings.ts'
-import { plainText } from '../../ui/form/inputProps.ts'
-import { useFormState } from '../../ui/form/useFormState.ts'
-import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
+import { upgradeImages, findUpgradeProblem } from '#shared/databases/databaseEngines.ts'
+import type { AppDatabase } from '#shared/databases/databaseStateLabels.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
+import { plainText } from '#ui/form/inputProps.ts'
+import { useFormState } from '#ui/form/useFormState.ts'
+import { openDialog, type DialogControl } from '#ui/dialog/openDialog.tsx'
 import { DatabaseActionForm } from './DatabaseActionForm.tsx'
 
 /** @param initialImage The image to prefill, if the user already entered one in another dialog. */

@@ -2,7 +2,7 @@
 import { ActionIcon, FileButton, Menu } from '@mantine/core'
 import { IconFolderOpen, IconUpload } from '@tabler/icons-react'
 import { useRef, type ChangeEvent } from 'react'
-import { usePathChooser } from '../../ui/form/PathInput.tsx'
+import { usePathChooser } from '#ui/form/PathInput.tsx'
 import { selectionFromFiles } from '../stacks/editor/readFiles.ts'
 import { CardButton } from './Card.tsx'
 import type { DeployForms } from './useDeployForms.ts'

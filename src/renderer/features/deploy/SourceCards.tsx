@@ -1,9 +1,9 @@
 // The cards below the field: the ways to deploy its text, or all ways if it is empty.
 import { IconBox, IconFileCode, IconFolderOpen, IconGitPullRequest, IconTerminal2 } from '@tabler/icons-react'
-import { assertNever } from '../../../shared/errors.ts'
-import type { GitLocation } from '../../../shared/model/swarm/stack.ts'
-import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
+import { assertNever } from '#shared/errors.ts'
+import type { GitLocation } from '#shared/model/swarm/stack.ts'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
+import { AttentionNotice } from '#ui/notice/AttentionNotice.tsx'
 import { useDisabledReason, useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { isYaml, sourceOf, starterComposeFile } from '../codeEditor/sourceEdits.ts'
 import { CardButton } from './Card.tsx'

@@ -1,6 +1,6 @@
 // Reads an uploaded project: the files that Git does not ignore, and the ignored files that the project needs.
-import type { Client } from '../../../shared/contract/index.ts'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import { findComposeFiles, readFiles, type Selection } from '../stacks/editor/readFiles.ts'
 import { readUploadedGit } from './readUploadedGit.ts'
 

@@ -1,9 +1,9 @@
 // Classifies the text in the Deploy page's field by its form alone, without contacting a registry or repository.
-import { convertCommand, type ConvertedCommand } from '../../../shared/compose/convertCommand.ts'
-import { MAX_COMMAND_CHARS, MAX_FILE_CHARS } from '../../../shared/text/sizeLimits.ts'
-import type { GitLocation } from '../../../shared/model/swarm/stack.ts'
-import { imageReference } from '../../../shared/services/serviceSpec.ts'
-import { cleanTypedPath, isAbsoluteLocalPath } from '../../../shared/text/localPath.ts'
+import { convertCommand, type ConvertedCommand } from '#shared/compose/convertCommand.ts'
+import { MAX_COMMAND_CHARS, MAX_FILE_CHARS } from '#shared/text/sizeLimits.ts'
+import type { GitLocation } from '#shared/model/swarm/stack.ts'
+import { imageReference } from '#shared/services/serviceSpec.ts'
+import { cleanTypedPath, isAbsoluteLocalPath } from '#shared/text/localPath.ts'
 import { findImageOfPage } from './registryPages.ts'
 
 export type DeployInput =

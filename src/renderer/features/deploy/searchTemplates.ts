@@ -1,4 +1,4 @@
-import type { TemplateEntry } from '../../../shared/model/apps/template.ts'
+import type { TemplateEntry } from '#shared/model/apps/template.ts'
 
 export const matchesName = ({ name, id }: TemplateEntry, query: string): boolean =>
   `${name} ${id}`.toLowerCase().includes(query.trim().toLowerCase())

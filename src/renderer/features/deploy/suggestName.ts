@@ -1,5 +1,5 @@
-import type { GitLocation } from '../../../shared/model/swarm/stack.ts'
-import { pathSegments } from '../../../shared/text/localPath.ts'
+import type { GitLocation } from '#shared/model/swarm/stack.ts'
+import { pathSegments } from '#shared/text/localPath.ts'
 import { isYaml } from '../codeEditor/sourceEdits.ts'
 
 /** Names the stack after the folder that contains the Compose file, as Docker Compose does. */

@@ -1,7 +1,7 @@
 // Tells the user that a draft was restored, or how it is stored.
 import { Button } from '@mantine/core'
-import type { Draft, DraftState } from '../../api/draftStore.ts'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import type { Draft, DraftState } from '#api/draftStore.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
 import { replaceDraft } from './replaceDraft.tsx'
 import classes from './DraftNotice.module.css'
 

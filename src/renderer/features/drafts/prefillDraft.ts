@@ -1,6 +1,6 @@
 // Fills in a form from another page. The values travel in the form's draft, because they can contain a password
 // and so must stay out of the URL and the history.
-import type { Draft } from '../../api/draftStore.ts'
+import type { Draft } from '#api/draftStore.ts'
 import { replaceDraft } from './replaceDraft.tsx'
 
 const prefilledValues = new WeakSet<object>()

@@ -1,7 +1,7 @@
 // Replaces or discards a draft, and lets the user undo that.
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
-import type { Draft } from '../../api/draftStore.ts'
+import type { Draft } from '#api/draftStore.ts'
 
 const UNDO_TIMEOUT_MS = 30_000
 let noticeCount = 0

@@ -1,8 +1,8 @@
 import { fireEvent, screen, waitFor } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { fakeDrafts } from '../../../testing/renderer/fakeDrafts.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { useFormState } from '../../ui/form/useFormState.ts'
+import { fakeDrafts } from '#testing/renderer/fakeDrafts.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
+import { useFormState } from '#ui/form/useFormState.ts'
 import { useDialogDraft } from './useDialogDraft.tsx'
 
 const id = { connectionId: 'c1', form: 'appSettings', subject: 's1' } as const

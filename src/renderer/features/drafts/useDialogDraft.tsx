@@ -1,9 +1,9 @@
 // Keeps a draft of a dialog's form.
 import { useState, type ReactNode } from 'react'
-import type { DraftId } from '../../../shared/contract/drafts.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
-import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
-import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
+import type { DraftId } from '#shared/contract/drafts.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import { AttentionNotice } from '#ui/notice/AttentionNotice.tsx'
+import type { DialogControl } from '#ui/dialog/openDialog.tsx'
 import { DraftNotice } from './DraftNotice.tsx'
 import { useFormDraft } from './useDraft.ts'
 

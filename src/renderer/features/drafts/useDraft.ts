@@ -1,9 +1,9 @@
 // Connects components to drafts.
 import { useWindowEvent } from '@mantine/hooks'
 import { useEffect, useState } from 'react'
-import { useApi } from '../../api/ApiProvider.tsx'
-import { useLiveValue } from '../../api/clusterHooks.ts'
-import { NO_DRAFT, type Draft, type DraftKey, type DraftState } from '../../api/draftStore.ts'
+import { useApi } from '#api/ApiProvider.tsx'
+import { useLiveValue } from '#api/clusterHooks.ts'
+import { NO_DRAFT, type Draft, type DraftKey, type DraftState } from '#api/draftStore.ts'
 import { isPrefilled } from './prefillDraft.ts'
 import { replaceDraft } from './replaceDraft.tsx'
 

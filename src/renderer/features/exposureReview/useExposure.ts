@@ -1,7 +1,7 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { exposureQuery } from '../../api/queries.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useClusterSelect } from '#api/clusterHooks.ts'
+import { exposureQuery } from '#api/queries.ts'
 
 type Change = { readonly verb: 'dismiss' | 'restore'; readonly finding: string } | { readonly verb: 'check' }
 

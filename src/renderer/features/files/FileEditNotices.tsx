@@ -1,11 +1,11 @@
 // The problems of an open file: a failed read or save, or a change by someone else.
 import { Button, Group } from '@mantine/core'
 import { lazy, Suspense } from 'react'
-import { openDialog } from '../../ui/dialog/openDialog.tsx'
-import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { Banner } from '../../ui/notice/Banner.tsx'
-import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
-import { LoadError } from '../../ui/page/Page.tsx'
+import { openDialog } from '#ui/dialog/openDialog.tsx'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
+import { Banner } from '#ui/notice/Banner.tsx'
+import { LoadingRows } from '#ui/page/LoadingRows.tsx'
+import { LoadError } from '#ui/page/Page.tsx'
 import type { FileEdit } from './useFileEdit.ts'
 import classes from './Files.module.css'
 

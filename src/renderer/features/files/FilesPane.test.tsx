@@ -2,9 +2,9 @@ import { EditorView } from '@codemirror/view'
 import { act, fireEvent, screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, test } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster, type RenderClusterOptions } from '../../../testing/renderer/renderCluster.tsx'
+import { AppError } from '#shared/errors.ts'
+import { connection } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster, type RenderClusterOptions } from '#testing/renderer/renderCluster.tsx'
 import { MountFiles } from './MountFiles.tsx'
 
 const entry = (name: string, kind = 'file') => ({

@@ -1,8 +1,8 @@
 // The file browser and editor for a task, a volume or a host folder.
 import { useQuery } from '@tanstack/react-query'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { EmptyState } from '../../ui/page/EmptyState.tsx'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useClusterSelect } from '#api/clusterHooks.ts'
+import { EmptyState } from '#ui/page/EmptyState.tsx'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
 import { FileEditor } from './FileEditor.tsx'
 import { folderQuery, type FileSource } from './fileSource.ts'

@@ -8,13 +8,13 @@ import {
   joinPath,
   MAX_UPLOAD_FILES,
   type containerFolder,
-} from '../../../shared/model/containers/containerFile.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { Banner } from '../../ui/notice/Banner.tsx'
-import { notifyError } from '../../ui/notice/notifyError.ts'
-import { EmptyState } from '../../ui/page/EmptyState.tsx'
-import { LoadError } from '../../ui/page/Page.tsx'
+} from '#shared/model/containers/containerFile.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { Banner } from '#ui/notice/Banner.tsx'
+import { notifyError } from '#ui/notice/notifyError.ts'
+import { EmptyState } from '#ui/page/EmptyState.tsx'
+import { LoadError } from '#ui/page/Page.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import type { FileSource } from './fileSource.ts'
 import { FileTable } from './FileTable.tsx'

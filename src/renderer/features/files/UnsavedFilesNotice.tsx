@@ -1,7 +1,7 @@
 import { Anchor } from '@mantine/core'
 import { Fragment } from 'react'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { Banner } from '../../ui/notice/Banner.tsx'
+import { useClusterSelect } from '#api/clusterHooks.ts'
+import { Banner } from '#ui/notice/Banner.tsx'
 import { getNodeId, type FileSource } from './fileSource.ts'
 import { useUnsavedFiles } from './useUnsavedFiles.ts'
 

@@ -1,9 +1,9 @@
 // Describes the task, volume or host folder that the Files pane shows, and the queries that read it.
 import { queryOptions } from '@tanstack/react-query'
-import type { Client } from '../../../shared/contract/index.ts'
-import type { FileLocation } from '../../../shared/model/containers/containerFile.ts'
-import { keys } from '../../api/queries.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { FileLocation } from '#shared/model/containers/containerFile.ts'
+import { keys } from '#api/queries.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 
 export interface FileScope {
   readonly connectionId: string

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { UPLOAD_CHUNK_BYTES } from '../../../shared/contract/files.ts'
-import { AppError } from '../../../shared/errors.ts'
+import { UPLOAD_CHUNK_BYTES } from '#shared/contract/files.ts'
+import { AppError } from '#shared/errors.ts'
 import { sendFiles } from './fileTransfer.ts'
 
 const asked = {

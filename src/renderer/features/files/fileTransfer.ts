@@ -1,11 +1,11 @@
 // Downloads files, and uploads them in chunks.
-import type { Client } from '../../../shared/contract/index.ts'
-import { UPLOAD_CHUNK_BYTES } from '../../../shared/contract/files.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { baseNameOf } from '../../../shared/model/containers/containerFile.ts'
-import { downloadFile } from '../../ui/download/downloadFile.ts'
-import { encodeBase64 } from '../../ui/download/saveFile.ts'
-import type { OnProgress } from '../../ui/download/showTransferProgress.tsx'
+import type { Client } from '#shared/contract/index.ts'
+import { UPLOAD_CHUNK_BYTES } from '#shared/contract/files.ts'
+import { AppError } from '#shared/errors.ts'
+import { baseNameOf } from '#shared/model/containers/containerFile.ts'
+import { downloadFile } from '#ui/download/downloadFile.ts'
+import { encodeBase64 } from '#ui/download/saveFile.ts'
+import type { OnProgress } from '#ui/download/showTransferProgress.tsx'
 import type { FileScope, FileSource } from './fileSource.ts'
 
 export const downloadPath = (client: Client, { scope, name }: FileSource, path: string): void =>

@@ -1,4 +1,4 @@
-import type { ContainerFile } from '../../../shared/model/containers/containerFile.ts'
+import type { ContainerFile } from '#shared/model/containers/containerFile.ts'
 
 const kindLetters: Readonly<Record<ContainerFile['kind'], string>> = {
   file: '-',

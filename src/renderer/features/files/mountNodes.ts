@@ -1,8 +1,8 @@
 // Decides on which nodes to look for the files of a mount. Each list starts with the likeliest node.
-import type { Volume } from '../../../shared/model/data/volume.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import type { Volume } from '#shared/model/data/volume.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 
 /** Running tasks come first, then tasks that have run, then tasks that were rejected or have yet to start. */
 export function findTaskNodes(tasks: readonly Task[]): string[] {

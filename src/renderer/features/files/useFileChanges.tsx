@@ -1,7 +1,7 @@
 // Opens the dialogs that create, rename and delete the entries of a folder.
-import { joinPath, type ContainerFile } from '../../../shared/model/containers/containerFile.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { openDialog } from '../../ui/dialog/openDialog.tsx'
+import { joinPath, type ContainerFile } from '#shared/model/containers/containerFile.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { openDialog } from '#ui/dialog/openDialog.tsx'
 import { FileChangeForm, type FileChange } from './FileChangeForm.tsx'
 import type { FileSource } from './fileSource.ts'
 import { useUnsavedFiles } from './useUnsavedFiles.ts'

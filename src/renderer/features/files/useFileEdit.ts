@@ -1,8 +1,8 @@
 // Reads a text file, tracks the user's changes and saves them.
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useEffect } from 'react'
-import { useApi } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/keepStreamOpen.ts'
+import { useApi } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
 import { contentQuery, foldersKey, type FileSource } from './fileSource.ts'
 import { useUnsavedFiles } from './useUnsavedFiles.ts'
 

@@ -1,8 +1,8 @@
 // Keeps the open folder and file in the URL, so that Back and reloading work.
 import { useSearchParams } from 'react-router'
-import { baseNameOf, folderOf, joinPath } from '../../../shared/model/containers/containerFile.ts'
+import { baseNameOf, folderOf, joinPath } from '#shared/model/containers/containerFile.ts'
 import { getNodeId, type FileScope } from './fileSource.ts'
-import { cleanPath } from '../../../shared/storage/hostPaths.ts'
+import { cleanPath } from '#shared/storage/hostPaths.ts'
 
 export function useFileNavigation(scope: FileScope) {
   const [search, setSearch] = useSearchParams()

@@ -1,7 +1,7 @@
 // Stores all unsaved files of a task or mount in one draft, so that the pane can list them even if a file was
 // deleted or is on another node.
-import { MAX_DRAFT_SUBJECT_CHARS } from '../../../shared/contract/drafts.ts'
-import { isWithin } from '../../../shared/storage/hostPaths.ts'
+import { MAX_DRAFT_SUBJECT_CHARS } from '#shared/contract/drafts.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
 import { replaceDraft } from '../drafts/replaceDraft.tsx'
 import { useDraft } from '../drafts/useDraft.ts'
 import { getNodeId, type FileSource } from './fileSource.ts'

@@ -2,8 +2,8 @@
 // objects that will be removed or kept, with the reason.
 import { Checkbox } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
-import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
-import { allNodes, volumesConfirmation } from '../../../shared/actions/images.ts'
+import { commandLine, type ActionOf } from '#shared/actions/index.ts'
+import { allNodes, volumesConfirmation } from '#shared/actions/images.ts'
 import {
   describePrune,
   planNodes,
@@ -13,21 +13,21 @@ import {
   type SpaceKind,
   type SpacePlan,
   type PruneOptions,
-} from '../../../shared/storage/prunePlan.ts'
-import type { ImageInventory } from '../../../shared/model/containers/image.ts'
-import type { NodeMetrics } from '../../../shared/model/metrics.ts'
-import type { NodeReadStatus } from '../../../shared/model/data/volume.ts'
-import { useApi, useClient } from '../../api/ApiProvider.tsx'
-import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
-import { ConfirmForm } from '../../ui/dialog/ConfirmForm.tsx'
-import { Dash } from '../../ui/Dash.tsx'
-import { useFormState } from '../../ui/form/useFormState.ts'
-import { formatAge, formatBytes, formatPlural } from '../../ui/format.ts'
-import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
-import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
-import { SimpleTable } from '../../ui/table/SimpleTable.tsx'
-import typography from '../../ui/typography.module.css'
-import { useNow } from '../../ui/useNow.ts'
+} from '#shared/storage/prunePlan.ts'
+import type { ImageInventory } from '#shared/model/containers/image.ts'
+import type { NodeMetrics } from '#shared/model/metrics.ts'
+import type { NodeReadStatus } from '#shared/model/data/volume.ts'
+import { useApi, useClient } from '#api/ApiProvider.tsx'
+import { keepStreamOpen } from '#api/keepStreamOpen.ts'
+import { ConfirmForm } from '#ui/dialog/ConfirmForm.tsx'
+import { Dash } from '#ui/Dash.tsx'
+import { useFormState } from '#ui/form/useFormState.ts'
+import { formatAge, formatBytes, formatPlural } from '#ui/format.ts'
+import { LoadingRows } from '#ui/page/LoadingRows.tsx'
+import type { DialogControl } from '#ui/dialog/openDialog.tsx'
+import { SimpleTable } from '#ui/table/SimpleTable.tsx'
+import typography from '#ui/typography.module.css'
+import { useNow } from '#ui/useNow.ts'
 import { useDialogBlock } from '../actions/useDisabledReason.ts'
 import { useRunActions } from '../actions/ActionForm.tsx'
 import { useSaveAsRule } from '../actions/useSaveAsRule.tsx'

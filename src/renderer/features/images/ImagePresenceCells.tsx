@@ -1,6 +1,6 @@
 // Shows which nodes have an image, as one cell per node in a fixed order. Large clusters get only the count.
-import type { NodeReadStatus } from '../../../shared/model/data/volume.ts'
-import { layoutHoneycomb, hexagonPath } from '../../ui/chart/hexagon.ts'
+import type { NodeReadStatus } from '#shared/model/data/volume.ts'
+import { layoutHoneycomb, hexagonPath } from '#ui/chart/hexagon.ts'
 import classes from './Images.module.css'
 
 export interface NodeCellsProps {

@@ -1,8 +1,8 @@
 // Checkboxes for the resource types that "Free space" removes. Used by the dialog and the rule editor.
 import { Checkbox, NumberInput } from '@mantine/core'
-import type { SpaceItem, PruneOptions } from '../../../shared/storage/prunePlan.ts'
-import { formatBytes } from '../../ui/format.ts'
-import typography from '../../ui/typography.module.css'
+import type { SpaceItem, PruneOptions } from '#shared/storage/prunePlan.ts'
+import { formatBytes } from '#ui/format.ts'
+import typography from '#ui/typography.module.css'
 import classes from './FreeSpace.module.css'
 
 const KINDS = [

@@ -1,10 +1,10 @@
 // Names an image on a node. A project's build is named by its stack and commit.
 import { useQuery } from '@tanstack/react-query'
-import { buildRepositoryOf } from '../../../shared/apps/localImages.ts'
-import { describeBuild } from '../../../shared/compose/builtImages.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useLiveCluster } from '../../api/clusterHooks.ts'
-import { ImageName, type ImageNameProps } from '../../ui/ImageName.tsx'
+import { buildRepositoryOf } from '#shared/apps/localImages.ts'
+import { describeBuild } from '#shared/compose/builtImages.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useLiveCluster } from '#api/clusterHooks.ts'
+import { ImageName, type ImageNameProps } from '#ui/ImageName.tsx'
 import { revisionsQuery } from '../stackDrafts/initialStackSource.ts'
 
 interface StoredImageNameProps extends ImageNameProps {

@@ -1,7 +1,7 @@
 // Status and labels for the image list.
-import type { Image, NodeImageUse, NewerTag } from '../../../shared/model/containers/image.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
-import type { LabeledStatus } from '../../ui/status/status.ts'
+import type { Image, NodeImageUse, NewerTag } from '#shared/model/containers/image.ts'
+import { memoize } from '#shared/util/memoize.ts'
+import type { LabeledStatus } from '#ui/status/status.ts'
 
 const needsOn = memoize((on: Image['on']): readonly NodeImageUse[] => on.flatMap(({ needs }) => needs))
 const needsOf = ({ on }: Image): readonly NodeImageUse[] => needsOn(on)

@@ -1,17 +1,11 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type {
-  Image,
-  ImageInventory,
-  NewerTag,
-  NodeImage,
-  NodeSpace,
-} from '../../../shared/model/containers/image.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { sampleOperation } from '../../../testing/shared/samples.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { AppError } from '#shared/errors.ts'
+import type { Image, ImageInventory, NewerTag, NodeImage, NodeSpace } from '#shared/model/containers/image.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { sampleOperation } from '#testing/shared/samples.ts'
+import { accessibilityFindings, renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { ImagesPage } from './ImagesPage.tsx'
 
 const at = '2026-01-01T10:00:00.000Z'

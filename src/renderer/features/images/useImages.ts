@@ -1,11 +1,11 @@
 import { useCallback, useEffect, useMemo, useState } from 'react'
-import type { Client } from '../../../shared/contract/index.ts'
-import type { ImageInventory, NewerTag } from '../../../shared/model/containers/image.ts'
-import { useApi, useClient } from '../../api/ApiProvider.tsx'
-import { waitForTransport } from '../../api/keepStreamOpen.ts'
-import type { LiveValue } from '../../api/liveValue.ts'
-import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
-import type { TransportStatus } from '../../api/transportStatus.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { ImageInventory, NewerTag } from '#shared/model/containers/image.ts'
+import { useApi, useClient } from '#api/ApiProvider.tsx'
+import { waitForTransport } from '#api/keepStreamOpen.ts'
+import type { LiveValue } from '#api/liveValue.ts'
+import { useNodeScan, type NodeScan } from '#api/useNodeScan.ts'
+import type { TransportStatus } from '#api/transportStatus.ts'
 import { getImagesToCheck } from './imageLabels.ts'
 
 /** Refresh rarely, because Docker recalculates disk usage on every request. */

@@ -1,7 +1,7 @@
 // Converts labels to and from editor rows, and validates the rows.
-import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
-import { labelKey } from '../../../shared/services/serviceSpec.ts'
-import type { KeyValue } from '../../ui/form/KeyValueEditor.tsx'
+import { labelChanges } from '#shared/swarm/labelChanges.ts'
+import { labelKey } from '#shared/services/serviceSpec.ts'
+import type { KeyValue } from '#ui/form/KeyValueEditor.tsx'
 
 export type Labels = Readonly<Record<string, string>>
 

@@ -1,7 +1,7 @@
 // The state of the label editor. It remembers the original labels, so that the user's changes can be told
 // apart from changes that someone else makes at the same time.
 import { useState } from 'react'
-import type { KeyValue } from '../../ui/form/KeyValueEditor.tsx'
+import type { KeyValue } from '#ui/form/KeyValueEditor.tsx'
 import { includesEdit, labelsOf, pairsOf, sameLabels, type Labels } from './labelPairs.ts'
 
 export interface LabelEdit {

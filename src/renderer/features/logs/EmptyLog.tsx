@@ -1,7 +1,7 @@
 // Explains why a log has no lines.
 import { Button } from '@mantine/core'
-import { CommandLine } from '../../ui/CommandLine.tsx'
-import { EmptyState } from '../../ui/page/EmptyState.tsx'
+import { CommandLine } from '#ui/CommandLine.tsx'
+import { EmptyState } from '#ui/page/EmptyState.tsx'
 import type { LogStream } from './useLogStream.ts'
 
 interface EmptyLogProps {

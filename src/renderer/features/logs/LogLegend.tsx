@@ -1,7 +1,7 @@
 // Lists the log's tasks or services with their color, line count and visibility.
 import { Checkbox, Switch } from '@mantine/core'
-import { formatCount } from '../../ui/format.ts'
-import { hexagonPath } from '../../ui/chart/hexagon.ts'
+import { formatCount } from '#ui/format.ts'
+import { hexagonPath } from '#ui/chart/hexagon.ts'
 import type { LegendItem } from './legendItems.ts'
 import type { LogColumn } from './parseStructuredLine.ts'
 import classes from './LogLegend.module.css'

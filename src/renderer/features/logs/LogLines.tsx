@@ -11,7 +11,7 @@ import {
   type ClipboardEvent,
   type ReactNode,
 } from 'react'
-import { formatCount } from '../../ui/format.ts'
+import { formatCount } from '#ui/format.ts'
 import { getClipboardText, indexOf, rowAt } from './copyLines.ts'
 import {
   ColumnHeaders,

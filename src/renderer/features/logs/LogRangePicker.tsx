@@ -2,9 +2,9 @@
 import { Button, Popover, TextInput } from '@mantine/core'
 import { IconChevronDown, IconClock } from '@tabler/icons-react'
 import { useState } from 'react'
-import { logQuery } from '../../../shared/contract/logs.ts'
-import { useFormState } from '../../ui/form/useFormState.ts'
-import type { Validated } from '../../ui/form/validation.ts'
+import { logQuery } from '#shared/contract/logs.ts'
+import { useFormState } from '#ui/form/useFormState.ts'
+import type { Validated } from '#ui/form/validation.ts'
 import { rangeLabel, rangePresets, type LogRange } from './logRange.ts'
 import classes from './LogsPane.module.css'
 

@@ -12,9 +12,9 @@ import {
   IconSearch,
 } from '@tabler/icons-react'
 import type { RefObject } from 'react'
-import { formatCount, formatPlural } from '../../ui/format.ts'
-import typography from '../../ui/typography.module.css'
-import { logLevels, type LogLevel } from '../../../shared/text/logLevel.ts'
+import { formatCount, formatPlural } from '#ui/format.ts'
+import typography from '#ui/typography.module.css'
+import { logLevels, type LogLevel } from '#shared/text/logLevel.ts'
 import { LogRangePicker } from './LogRangePicker.tsx'
 import { historySearchRanges, type LogRange } from './logRange.ts'
 import { selectLevel } from './logView.ts'

@@ -1,6 +1,6 @@
 // Renders a structured log line: its message, the selected columns, and all fields when expanded.
 import { Button } from '@mantine/core'
-import { CopyButton } from '../../ui/CopyButton.tsx'
+import { CopyButton } from '#ui/CopyButton.tsx'
 import { splitTexts } from './logView.ts'
 import { fieldsOf, type LineFields, type LogColumn } from './parseStructuredLine.ts'
 import type { DisplayLine } from './logBuffer.ts'

@@ -1,5 +1,5 @@
-import { logLevels } from '../../../shared/text/logLevel.ts'
-import { formatCount, formatList, formatPlural } from '../../ui/format.ts'
+import { logLevels } from '#shared/text/logLevel.ts'
+import { formatCount, formatList, formatPlural } from '#ui/format.ts'
 import { formatSpanTime } from './logTime.ts'
 import { levelNames } from './LogToolbar.tsx'
 import type { LogFilter } from './logView.ts'

@@ -1,9 +1,9 @@
 // Builds the entries of a log's legend. The log of one service has an entry per task. A log that combines
 // several services has an entry per service.
-import { byName } from '../../../shared/text/naturalSort.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { formatPlural, shortId } from '../../ui/format.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { formatPlural, shortId } from '#ui/format.ts'
 import type { LogBuffer } from './logBuffer.ts'
 
 export interface LegendItem {

@@ -1,6 +1,6 @@
 // Keeps search results up to date as a log grows. A web worker searches the lines in batches. If a regular
 // expression takes too long, the worker is terminated.
-import { liveValue, type LiveValue } from '../../api/liveValue.ts'
+import { liveValue, type LiveValue } from '#api/liveValue.ts'
 import type { DisplayLine } from './logBuffer.ts'
 import type { Hits, LogSearch } from './searchHits.ts'
 import type { SearchResponse, SearchMessage, SearchTask } from './searchWorker.ts'

@@ -1,7 +1,7 @@
 // A bounded buffer of the latest log lines in time order, with counts by task, service and level.
-import type { LogLine } from '../../../shared/model/containers/logLine.ts'
-import { isTraceFrame, logLevel, type LogLevel } from '../../../shared/text/logLevel.ts'
-import { renderTerminalLine, type TerminalLine } from '../../../shared/text/renderTerminalLine.ts'
+import type { LogLine } from '#shared/model/containers/logLine.ts'
+import { isTraceFrame, logLevel, type LogLevel } from '#shared/text/logLevel.ts'
+import { renderTerminalLine, type TerminalLine } from '#shared/text/renderTerminalLine.ts'
 
 export interface DisplayLine extends LogLine, Pick<TerminalLine, 'colors'> {
   /** A sequence number within the buffer. Used as the React key and to identify search matches. */

@@ -1,4 +1,4 @@
-import type { LogQuery } from '../../../shared/contract/logs.ts'
+import type { LogQuery } from '#shared/contract/logs.ts'
 
 export interface LogRange {
   readonly tail: LogQuery['tail']

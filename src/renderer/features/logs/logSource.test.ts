@@ -1,8 +1,8 @@
 import { describe, expect, it, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type { LogItem } from '../../../shared/model/containers/logLine.ts'
-import { liveValue } from '../../api/liveValue.ts'
-import type { TransportStatus } from '../../api/transportStatus.ts'
+import { AppError } from '#shared/errors.ts'
+import type { LogItem } from '#shared/model/containers/logLine.ts'
+import { liveValue } from '#api/liveValue.ts'
+import type { TransportStatus } from '#api/transportStatus.ts'
 import { LogSource } from './logSource.ts'
 
 const line = (at: string, text: string, taskId = 't') => ({

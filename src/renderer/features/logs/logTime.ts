@@ -1,6 +1,6 @@
 // Formats log timestamps and histogram ticks in the user's time zone. Log timestamps are formatted without
 // Intl, because Intl is ten times slower than formatting by hand.
-import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '../../../shared/util/unitSizes.ts'
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '#shared/util/unitSizes.ts'
 import { binarySearch } from './binarySearch.ts'
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']

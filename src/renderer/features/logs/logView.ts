@@ -1,8 +1,8 @@
 // Applies filters, folding and search matches to the buffered lines to produce the rows to render.
-import { truncationMarker } from '../../../shared/model/containers/logLine.ts'
+import { truncationMarker } from '#shared/model/containers/logLine.ts'
 import { getErrorSignature } from './parseStructuredLine.ts'
 import type { DisplayLine } from './logBuffer.ts'
-import type { LogLevel } from '../../../shared/text/logLevel.ts'
+import type { LogLevel } from '#shared/text/logLevel.ts'
 import type { Hits } from './searchHits.ts'
 
 export interface LogFilter {

@@ -1,6 +1,6 @@
 // Searches the loaded log lines in a worker.
 import { useEffect, useMemo } from 'react'
-import { useLiveValue } from '../../api/clusterHooks.ts'
+import { useLiveValue } from '#api/clusterHooks.ts'
 import type { LogBuffer, DisplayLine } from './logBuffer.ts'
 import { LineSearch, type SearchResults, type Searcher } from './lineSearch.ts'
 import { findPatternError, type LogSearch, type PatternError } from './searchHits.ts'

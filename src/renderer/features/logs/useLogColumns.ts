@@ -1,7 +1,7 @@
 import { useLocalStorage } from '@mantine/hooks'
 import { useMemo, useState } from 'react'
 import { z } from 'zod'
-import type { Service } from '../../../shared/model/swarm/service.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 import { IncrementalColumns } from './parseStructuredLine.ts'
 import type { DisplayLine } from './logBuffer.ts'
 import type { LogTarget } from './logSource.ts'

@@ -1,6 +1,6 @@
 // Holds the user's filters and applies them to the loaded log lines.
 import { useMemo, useState } from 'react'
-import type { LogLevel } from '../../../shared/text/logLevel.ts'
+import type { LogLevel } from '#shared/text/logLevel.ts'
 import type { DisplayLine } from './logBuffer.ts'
 import { IncrementalView, type LogFilter, type LogRow } from './logView.ts'
 import type { LogPosition } from './useLogPosition.ts'

@@ -1,9 +1,9 @@
 // Provides the names, colors and legend items for the services and tasks that appear in a log.
 import { useMemo } from 'react'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { useCluster } from '../../api/clusterHooks.ts'
-import { shortId } from '../../ui/format.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { useCluster } from '#api/clusterHooks.ts'
+import { shortId } from '#ui/format.ts'
 import { serviceItems, taskItems, withoutStack } from './legendItems.ts'
 import type { DisplayLine } from './logBuffer.ts'
 import type { LogTarget } from './logSource.ts'

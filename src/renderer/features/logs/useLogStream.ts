@@ -1,7 +1,7 @@
 // Streams log lines into a buffer. Selecting another log or another time range restarts the stream.
 import { useEffect, useMemo, useState } from 'react'
-import { useApi } from '../../api/ApiProvider.tsx'
-import { useLiveValue } from '../../api/clusterHooks.ts'
+import { useApi } from '#api/ApiProvider.tsx'
+import { useLiveValue } from '#api/clusterHooks.ts'
 import type { LogBuffer } from './logBuffer.ts'
 import type { LogRange } from './logRange.ts'
 import { LogSource, type LogStatus, type LogTarget } from './logSource.ts'

@@ -1,16 +1,16 @@
 // Table cells for metrics. Each cell has its own subscription, so new metrics do not rerender the whole table.
-import { isLimitedByInodes } from '../../../shared/state/diskPercent.ts'
+import { isLimitedByInodes } from '#shared/state/diskPercent.ts'
 import type { ReactNode } from 'react'
-import type { MetricsHistory, NodeMetrics, TaskScope } from '../../../shared/model/metrics.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { type LiveMetrics, type TrendPoint, useMetrics } from '../../api/useMetrics.ts'
-import { percentOf } from '../../api/metricsStore.ts'
-import { UnknownValue } from '../../ui/Dash.tsx'
-import { formatBytes, formatSeconds } from '../../ui/format.ts'
-import { UsageBar, getUsageLevel } from '../../ui/status/UsageBar.tsx'
-import { Sparkline } from '../../ui/chart/Sparkline.tsx'
-import typography from '../../ui/typography.module.css'
-import { useNowSelector } from '../../ui/useNow.ts'
+import type { MetricsHistory, NodeMetrics, TaskScope } from '#shared/model/metrics.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { type LiveMetrics, type TrendPoint, useMetrics } from '#api/useMetrics.ts'
+import { percentOf } from '#api/metricsStore.ts'
+import { UnknownValue } from '#ui/Dash.tsx'
+import { formatBytes, formatSeconds } from '#ui/format.ts'
+import { UsageBar, getUsageLevel } from '#ui/status/UsageBar.tsx'
+import { Sparkline } from '#ui/chart/Sparkline.tsx'
+import typography from '#ui/typography.module.css'
+import { useNowSelector } from '#ui/useNow.ts'
 import {
   formatLoad,
   formatPercent,

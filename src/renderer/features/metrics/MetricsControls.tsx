@@ -2,9 +2,9 @@
 // selection is stored in the URL.
 import { SegmentedControl } from '@mantine/core'
 import { useSearchParams } from 'react-router'
-import { metricsRange, type MetricsRange, type MetricsSubject } from '../../../shared/model/metrics.ts'
+import { metricsRange, type MetricsRange, type MetricsSubject } from '#shared/model/metrics.ts'
 import classes from './MetricsPane.module.css'
-import { useHasServers } from '../../api/clusterHooks.ts'
+import { useHasServers } from '#api/clusterHooks.ts'
 
 const rangeLabels: Readonly<Record<MetricsRange, string>> = {
   '15m': '15 min',

@@ -1,5 +1,5 @@
 // The metrics of all services, to find the busiest ones at a past time.
-import { Page } from '../../ui/page/Page.tsx'
+import { Page } from '#ui/page/Page.tsx'
 import { MetricsControls } from './MetricsControls.tsx'
 import { MetricsPane } from './MetricsPane.tsx'
 import classes from './MetricsPane.module.css'

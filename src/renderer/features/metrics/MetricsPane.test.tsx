@@ -1,9 +1,9 @@
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { sampleHistory } from '../../../testing/shared/metricsSamples.ts'
-import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { sampleHistory } from '#testing/shared/metricsSamples.ts'
+import { service } from '#testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { MetricsPane } from './MetricsPane.tsx'
 
 const start = new Date('2026-01-01T14:00:00').getTime()

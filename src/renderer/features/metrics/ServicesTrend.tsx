@@ -1,8 +1,8 @@
 import { useState } from 'react'
-import type { MetricsSubject } from '../../../shared/model/metrics.ts'
-import { TREND_WINDOW_MS } from '../../api/metricsStore.ts'
-import { useMetrics } from '../../api/useMetrics.ts'
-import { Sparkline } from '../../ui/chart/Sparkline.tsx'
+import type { MetricsSubject } from '#shared/model/metrics.ts'
+import { TREND_WINDOW_MS } from '#api/metricsStore.ts'
+import { useMetrics } from '#api/useMetrics.ts'
+import { Sparkline } from '#ui/chart/Sparkline.tsx'
 import { loadOfServices } from './formatMetrics.ts'
 import { toSparkline, useRecordedTrend } from './useRecordedTrend.ts'
 

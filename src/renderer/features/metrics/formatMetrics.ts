@@ -1,8 +1,8 @@
 // Formats metrics for tables, and explains missing values.
-import { getDiskPercent } from '../../../shared/state/diskPercent.ts'
-import type { NodeMetrics, ServiceMetrics, TaskMetrics } from '../../../shared/model/metrics.ts'
-import type { LiveMetrics } from '../../api/useMetrics.ts'
-import { percentOf } from '../../api/metricsStore.ts'
+import { getDiskPercent } from '#shared/state/diskPercent.ts'
+import type { NodeMetrics, ServiceMetrics, TaskMetrics } from '#shared/model/metrics.ts'
+import type { LiveMetrics } from '#api/useMetrics.ts'
+import { percentOf } from '#api/metricsStore.ts'
 
 /** The default percentages at which a usage bar turns amber. Alert rules override them. */
 export const defaultWarnAt = { cpu: 90, memory: 90, disk: 85 } as const

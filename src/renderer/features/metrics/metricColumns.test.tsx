@@ -1,14 +1,10 @@
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import type { ClusterMetrics } from '../../../shared/model/metrics.ts'
-import {
-  sampleMetrics,
-  sampleNodeMetrics,
-  sampleServiceMetrics,
-} from '../../../testing/shared/metricsSamples.ts'
-import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import type { ClusterMetrics } from '#shared/model/metrics.ts'
+import { sampleMetrics, sampleNodeMetrics, sampleServiceMetrics } from '#testing/shared/metricsSamples.ts'
+import { service } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { NodesPage } from '../nodes/NodesPage.tsx'
 import { ServicesPage } from '../services/ServicesPage.tsx'
 

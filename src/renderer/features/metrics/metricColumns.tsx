@@ -1,16 +1,16 @@
 // Metric columns shared by all tables. The metrics used for sorting update at most every 10 s, so that rows
 // do not keep changing places.
 import type { ReactNode } from 'react'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import type { TaskScope } from '../../../shared/model/metrics.ts'
-import type { ThrottledMetrics } from '../../api/useMetrics.ts'
-import type { Column } from '../../ui/table/column.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import type { TaskScope } from '#shared/model/metrics.ts'
+import type { ThrottledMetrics } from '#api/useMetrics.ts'
+import type { Column } from '#ui/table/column.ts'
 import { loadValue, NodeNumber, NodeUsage, ServicesLoad, TaskLoad, type LoadKind } from './MetricCells.tsx'
 import { loadOfServices, loadOfTask, nodePercent, type Load } from './formatMetrics.ts'
 import { getWarningThresholds } from './useWarningThresholds.ts'
-import type { AlertRule } from '../../../shared/state/alert.ts'
+import type { AlertRule } from '#shared/state/alert.ts'
 
 interface LoadColumns<Row> {
   readonly cell: (row: Row, of: LoadKind) => ReactNode

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import type { MetricsHistory } from '../../../shared/model/metrics.ts'
-import { sampleHistory } from '../../../testing/shared/metricsSamples.ts'
-import { task } from '../../../testing/renderer/apiFixtures.ts'
+import type { MetricsHistory } from '#shared/model/metrics.ts'
+import { sampleHistory } from '#testing/shared/metricsSamples.ts'
+import { task } from '#testing/renderer/apiFixtures.ts'
 import { chartViews, historyBetween, markLabel, restartsView, type ChartsInput } from './metricsCharts.ts'
 
 const line = (name: string, ...values: (number | null)[]) => ({ name, values })

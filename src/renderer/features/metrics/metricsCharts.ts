@@ -1,14 +1,14 @@
 // Builds chart data from the history of a node, service or stack. MetricsPane renders it.
-import { byName } from '../../../shared/text/naturalSort.ts'
-import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { highestOf, roundBytesAxisMax, roundAxisMax } from '../../ui/chart/chartScale.ts'
-import type { Values } from '../../ui/chart/LinePlot.tsx'
-import type { ChartLine, TimeChartProps } from '../../ui/chart/TimeChart.tsx'
-import { formatBytes } from '../../ui/format.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { MetricsHistory, MetricsSubject } from '#shared/model/metrics.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { highestOf, roundBytesAxisMax, roundAxisMax } from '#ui/chart/chartScale.ts'
+import type { Values } from '#ui/chart/LinePlot.tsx'
+import type { ChartLine, TimeChartProps } from '#ui/chart/TimeChart.tsx'
+import { formatBytes } from '#ui/format.ts'
 import type { Role } from '../../theme/colorRoles.ts'
-import { stripCommonPrefix } from '../../ui/shortHostnames.ts'
-import { explainTaskState } from '../../ui/status/explainTaskState.ts'
+import { stripCommonPrefix } from '#ui/shortHostnames.ts'
+import { explainTaskState } from '#ui/status/explainTaskState.ts'
 import { formatLoad, formatPercent } from './formatMetrics.ts'
 
 export interface ChartView extends Pick<

@@ -1,5 +1,5 @@
 import { useMemo } from 'react'
-import { useMetrics } from '../../api/useMetrics.ts'
+import { useMetrics } from '#api/useMetrics.ts'
 
 /** Returns the free disk space in bytes, by node ID. Nodes without metrics have no entry. */
 export function useFreeDiskSpace(): ReadonlyMap<string, number> {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { noMetrics } from '../../api/metricsStore.ts'
-import { splitAtGaps } from '../../ui/chart/Sparkline.tsx'
+import { noMetrics } from '#api/metricsStore.ts'
+import { splitAtGaps } from '#ui/chart/Sparkline.tsx'
 import { toSparkline } from './useRecordedTrend.ts'
 
 function countSegments(recorded: ReadonlyArray<readonly [second: number, value: number | null]>): number {

@@ -1,11 +1,11 @@
 import { useQuery } from '@tanstack/react-query'
-import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/clusterHooks.ts'
-import { metricsQuery } from '../../api/queries.ts'
-import { TREND_WINDOW_MS } from '../../api/metricsStore.ts'
-import type { LiveMetrics } from '../../api/useMetrics.ts'
-import type { SparklineProps } from '../../ui/chart/Sparkline.tsx'
+import type { MetricsHistory, MetricsSubject } from '#shared/model/metrics.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import { metricsQuery } from '#api/queries.ts'
+import { TREND_WINDOW_MS } from '#api/metricsStore.ts'
+import type { LiveMetrics } from '#api/useMetrics.ts'
+import type { SparklineProps } from '#ui/chart/Sparkline.tsx'
 
 /** Reads the last 15 minutes. A sparkline continues them with the live metrics. */
 export const useRecordedTrend = (subject: MetricsSubject, live: LiveMetrics): MetricsHistory | undefined =>

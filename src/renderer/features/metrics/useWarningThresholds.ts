@@ -2,10 +2,10 @@
 // that triggers an alert.
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import type { AlertRule } from '../../../shared/state/alert.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useNode } from '../../api/clusterHooks.ts'
-import { alertRulesQuery } from '../../api/queries.ts'
+import type { AlertRule } from '#shared/state/alert.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useNode } from '#api/clusterHooks.ts'
+import { alertRulesQuery } from '#api/queries.ts'
 import { defaultWarnAt } from './formatMetrics.ts'
 
 type Limits = Readonly<Record<keyof typeof defaultWarnAt, number>>

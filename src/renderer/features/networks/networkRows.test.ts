@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { sampleNetwork } from '../../../testing/shared/samples.ts'
-import { service } from '../../../testing/renderer/apiFixtures.ts'
+import { sampleNetwork } from '#testing/shared/samples.ts'
+import { service } from '#testing/renderer/apiFixtures.ts'
 import { networkRows } from './networkRows.ts'
 
 const front = sampleNetwork({ name: 'front' })

@@ -1,6 +1,6 @@
-import type { Network } from '../../../shared/model/swarm/network.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { sortedBy } from '../../ui/table/sortedBy.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { sortedBy } from '#ui/table/sortedBy.ts'
 
 export interface NetworkRow {
   readonly network: Network

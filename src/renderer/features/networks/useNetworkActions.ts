@@ -1,7 +1,7 @@
 import { IconTrash } from '@tabler/icons-react'
-import { predefinedNetworks } from '../../../shared/model/swarm/network.ts'
-import { formatList } from '../../ui/format.ts'
-import type { ObjectActions } from '../../ui/page/ObjectActions.tsx'
+import { predefinedNetworks } from '#shared/model/swarm/network.ts'
+import { formatList } from '#ui/format.ts'
+import type { ObjectActions } from '#ui/page/ObjectActions.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
 
 /** @param users the names of the attached services */

@@ -1,8 +1,8 @@
 // Leads from a failed request to the node's connection settings, where the user can trust its host key or log in.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import { address } from '../../api/pageUrls.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import { address } from '#api/pageUrls.ts'
 import { isNodeConnectionError } from './formatNodeConnection.ts'
 
 interface ConnectNodeLinkProps {

@@ -1,6 +1,6 @@
 import { Button, type ButtonProps } from '@mantine/core'
 import { useState, type ReactNode } from 'react'
-import { formatPlural } from '../../ui/format.ts'
+import { formatPlural } from '#ui/format.ts'
 import { ConnectNodesDialog } from './ConnectNodesDialog.tsx'
 import { useUnconnectedNodes } from './useNodeConnections.ts'
 import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'

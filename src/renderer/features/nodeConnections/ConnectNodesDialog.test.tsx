@@ -1,15 +1,11 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
-import { AppError, type AppErrorExtras, type ErrorCode } from '../../../shared/errors.ts'
-import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
-import { node } from '../../../testing/renderer/apiFixtures.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  type FakeHandlers,
-} from '../../../testing/renderer/renderCluster.tsx'
-import { nodeConnectionInfo } from '../../../testing/renderer/nodeFixtures.ts'
+import { AppError, type AppErrorExtras, type ErrorCode } from '#shared/errors.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import { node } from '#testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
+import { nodeConnectionInfo } from '#testing/renderer/nodeFixtures.ts'
 import { ConnectNodesDialog } from './ConnectNodesDialog.tsx'
 
 const link = (number: number, code: ErrorCode | null, extras: AppErrorExtras = {}): NodeConnectionInfo =>

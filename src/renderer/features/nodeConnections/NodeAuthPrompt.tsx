@@ -1,10 +1,10 @@
 // Shows a node's interactive SSH prompts, such as a one-time code, during a connection test.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
-import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import { useClient } from '#api/ApiProvider.tsx'
 import { AuthPromptFields } from '../connections/AuthPromptFields.tsx'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import { notifyError } from '#ui/notice/notifyError.ts'
 import classes from './NodeAuthPrompt.module.css'
 
 export interface NodeAuthPromptProps {

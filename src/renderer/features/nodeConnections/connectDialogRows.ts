@@ -1,10 +1,10 @@
 // Builds the rows of the "Connect nodes" dialog and validates the credentials that the user enters there.
-import type { AppErrorData, ErrorCode } from '../../../shared/errors.ts'
-import type { Connection, SshHop } from '../../../shared/model/connection.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { NodeConnectionInfo, NodeConnectionState } from '../../../shared/model/nodeConnection.ts'
-import type { FieldErrors } from '../../ui/form/validation.ts'
-import type { LabeledStatus } from '../../ui/status/status.ts'
+import type { AppErrorData, ErrorCode } from '#shared/errors.ts'
+import type { Connection, SshHop } from '#shared/model/connection.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { NodeConnectionInfo, NodeConnectionState } from '#shared/model/nodeConnection.ts'
+import type { FieldErrors } from '#ui/form/validation.ts'
+import type { LabeledStatus } from '#ui/status/status.ts'
 import {
   emptyForm,
   emptyHop,

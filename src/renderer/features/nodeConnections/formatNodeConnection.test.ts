@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { linkCommand, linkStatus, describeRootAccess, listRouteAttempts } from './formatNodeConnection.ts'
 import { formatSystemInfo } from '../nodes/formatSystemInfo.ts'
-import { machine, nodeConnectionInfo } from '../../../testing/renderer/nodeFixtures.ts'
+import { machine, nodeConnectionInfo } from '#testing/renderer/nodeFixtures.ts'
 
 const failed = (error: AppError) =>
   ({ state: 'failed', testedAt: '2026-01-01T10:00:00.000Z', error: error.toData() }) as const

@@ -1,12 +1,8 @@
 // Display text for Swarmdeck's connection to a node: its status, connection method and root access.
-import { type AppErrorData, assertNever, type ErrorCode } from '../../../shared/errors.ts'
-import type {
-  NodeConnectionInfo,
-  NodeConnectionState,
-  NodeRoute,
-} from '../../../shared/model/nodeConnection.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
-import type { LabeledStatus } from '../../ui/status/status.ts'
+import { type AppErrorData, assertNever, type ErrorCode } from '#shared/errors.ts'
+import type { NodeConnectionInfo, NodeConnectionState, NodeRoute } from '#shared/model/nodeConnection.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import type { LabeledStatus } from '#ui/status/status.ts'
 
 /** If no connection method is available for the node, the status is `None` instead of `Failed`. */
 export function linkStatus(state: NodeConnectionState): LabeledStatus {

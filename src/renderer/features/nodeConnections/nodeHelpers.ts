@@ -1,8 +1,8 @@
 // Display text and action builders for nodes.
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { Availability, SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { NodeReadStatus } from '../../../shared/model/data/volume.ts'
-import { formatPlural } from '../../ui/format.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { Availability, SwarmNode } from '#shared/model/swarm/node.ts'
+import type { NodeReadStatus } from '#shared/model/data/volume.ts'
+import { formatPlural } from '#ui/format.ts'
 
 /**
  * The text to show if a node has no known tasks. A down node gets "Tasks unknown", because it may still be

@@ -1,15 +1,15 @@
 // Form state for the Connect nodes dialog.
 import { useEffect, useRef, useState } from 'react'
 import { useQueryClient } from '@tanstack/react-query'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { keys } from '../../api/queries.ts'
-import type { FieldErrors } from '../../ui/form/validation.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useClusterSelect } from '#api/clusterHooks.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { keys } from '#api/queries.ts'
+import type { FieldErrors } from '#ui/form/validation.ts'
 import type { HopForm } from '../connections/connectionForm.ts'
 import { needsUserInput } from '../connections/sshErrorDetails.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import { notifyError } from '#ui/notice/notifyError.ts'
 import { useNodeConnections } from './useNodeConnections.ts'
 import {
   toConnectRow,

@@ -1,13 +1,13 @@
 // Subscribes to the status of a cluster's node connections.
 import { useCallback, useMemo } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
-import { isNodeDisconnected } from '../../../shared/swarm/capabilities.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { useMetrics } from '../../api/useMetrics.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import { isNodeDisconnected } from '#shared/swarm/capabilities.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useLatestStreamItem } from '#api/useLatestStreamItem.ts'
+import { useClusterSelect } from '#api/clusterHooks.ts'
+import { useMetrics } from '#api/useMetrics.ts'
 
 export interface NodeConnections {
   /** Swarmdeck's connection to each node, by node ID. Null while loading. */

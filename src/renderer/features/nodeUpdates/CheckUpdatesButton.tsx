@@ -1,10 +1,10 @@
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
 import { useMutation, useQueryClient } from '@tanstack/react-query'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { nodeUpdatesQuery } from '../../api/queries.ts'
-import { formatPlural } from '../../ui/format.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { nodeUpdatesQuery } from '#api/queries.ts'
+import { formatPlural } from '#ui/format.ts'
+import { notifyError } from '#ui/notice/notifyError.ts'
 
 export function CheckUpdatesButton({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()

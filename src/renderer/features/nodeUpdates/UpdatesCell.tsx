@@ -1,12 +1,12 @@
 // Each row requests the available package updates for its own node, so only the nodes on screen are
 // checked.
 import { useQuery } from '@tanstack/react-query'
-import { UNSUPPORTED_REASON } from '../../../shared/model/nodeUpdates.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/clusterHooks.ts'
-import { nodeUpdatesQuery } from '../../api/queries.ts'
-import { Dash, UnknownValue } from '../../ui/Dash.tsx'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+import { UNSUPPORTED_REASON } from '#shared/model/nodeUpdates.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import { nodeUpdatesQuery } from '#api/queries.ts'
+import { Dash, UnknownValue } from '#ui/Dash.tsx'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 
 const MAX_LISTED_PACKAGES = 20
 

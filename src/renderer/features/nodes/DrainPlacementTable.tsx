@@ -1,11 +1,11 @@
 // Shows where each service's tasks will move when a node is drained. Services that no other node can run are
 // listed first.
-import type { ServiceRelocation } from '../../../shared/state/operation.ts'
-import { formatCount, formatList } from '../../ui/format.ts'
-import { SimpleTable } from '../../ui/table/SimpleTable.tsx'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
-import type { LabeledStatus } from '../../ui/status/status.ts'
-import classes from '../../ui/dialog/ServiceTable.module.css'
+import type { ServiceRelocation } from '#shared/state/operation.ts'
+import { formatCount, formatList } from '#ui/format.ts'
+import { SimpleTable } from '#ui/table/SimpleTable.tsx'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
+import type { LabeledStatus } from '#ui/status/status.ts'
+import classes from '#ui/dialog/ServiceTable.module.css'
 
 const outcomes: Readonly<Record<ServiceRelocation['fate'], LabeledStatus>> = {
   nowhere: { status: 'bad', word: 'No eligible node' },

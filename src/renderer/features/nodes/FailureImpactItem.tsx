@@ -1,9 +1,9 @@
 // A list item in the failure analysis. It describes a problem that a node failure would cause, and suggests
 // fixes.
 import type { ReactNode } from 'react'
-import type { FailureCause } from '../../../shared/state/nodeFailure.ts'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
-import type { Status } from '../../ui/status/status.ts'
+import type { FailureCause } from '#shared/state/nodeFailure.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
+import type { Status } from '#ui/status/status.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import classes from './NodeFailure.module.css'
 

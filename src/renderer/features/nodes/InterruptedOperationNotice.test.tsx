@@ -1,14 +1,10 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  threeManagers,
-} from '../../../testing/renderer/renderCluster.tsx'
-import { operation } from '../../../testing/renderer/clusterFixtures.ts'
-import { preview } from '../../../testing/renderer/previewFixture.ts'
+import { AppError } from '#shared/errors.ts'
+import { accessibilityFindings, renderCluster, threeManagers } from '#testing/renderer/renderCluster.tsx'
+import { operation } from '#testing/renderer/clusterFixtures.ts'
+import { preview } from '#testing/renderer/previewFixture.ts'
 import { InterruptedOperationNotice } from './InterruptedOperationNotice.tsx'
 
 const [, , node3] = threeManagers

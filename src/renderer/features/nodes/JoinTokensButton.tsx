@@ -1,9 +1,9 @@
 import { Button } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { lazy, Suspense } from 'react'
-import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { useHasServers } from '../../api/clusterHooks.ts'
+import { useHasServers } from '#api/clusterHooks.ts'
 
 const JoinTokensDialog = lazy(async () => ({
   default: (await import('./addNode/JoinTokensDialog.tsx')).JoinTokensDialog,

@@ -1,12 +1,12 @@
 // Offers to restore the data of a node that is down.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { isWaitingForNode } from '../../../shared/swarm/lostNode.ts'
-import { useCluster } from '../../api/clusterHooks.ts'
-import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
-import { formatList } from '../../ui/format.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { isWaitingForNode } from '#shared/swarm/lostNode.ts'
+import { useCluster } from '#api/clusterHooks.ts'
+import { AttentionNotice } from '#ui/notice/AttentionNotice.tsx'
+import { formatList } from '#ui/format.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import classes from '../actions/HealthProblemNotice.module.css'
-import { replaces } from '../../../shared/swarm/nodeIdentity.ts'
+import { replaces } from '#shared/swarm/nodeIdentity.ts'
 
 export function LostNodeNotice({ node }: { readonly node: SwarmNode }) {
   const { services, nodes } = useCluster()

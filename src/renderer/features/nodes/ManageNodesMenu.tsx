@@ -8,16 +8,16 @@ import {
   IconPlugConnected,
   IconScale,
 } from '@tabler/icons-react'
-import type { Client } from '../../../shared/contract/index.ts'
-import { unevenServices } from '../../../shared/swarm/unbalancedServices.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { allTasks } from '../../api/applyClusterChanges.ts'
-import { useCluster, useHasServers } from '../../api/clusterHooks.ts'
-import { formatCount, formatList, formatPlural } from '../../ui/format.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { unevenServices } from '#shared/swarm/unbalancedServices.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { allTasks } from '#api/applyClusterChanges.ts'
+import { useCluster, useHasServers } from '#api/clusterHooks.ts'
+import { formatCount, formatList, formatPlural } from '#ui/format.ts'
+import { notifyError } from '#ui/notice/notifyError.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason, useGlobalRoleBlock, useRoleBlock } from '../actions/useDisabledReason.ts'
-import { ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
+import { ActionMenuItems } from '#ui/page/ObjectActions.tsx'
 
 /** The maximum number of services in one rebalance. Services with the most tasks to move have priority. */
 const MAX_SERVICES_PER_ACTION = 500

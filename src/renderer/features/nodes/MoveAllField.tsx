@@ -1,7 +1,7 @@
 // Offers to move the services that store data on a node before it is drained.
 import { Select } from '@mantine/core'
-import { hasMovableData } from '../../../shared/model/swarm/service.ts'
-import { nodeOf, useClusterSnapshots, useOperations } from '../../api/clusterHooks.ts'
+import { hasMovableData } from '#shared/model/swarm/service.ts'
+import { nodeOf, useClusterSnapshots, useOperations } from '#api/clusterHooks.ts'
 import { listMoveTargets } from '../services/moveTargets.ts'
 
 export function useDataOnNodes(connectionId: string, nodes: readonly string[]) {

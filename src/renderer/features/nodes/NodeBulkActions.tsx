@@ -7,9 +7,9 @@ import {
   IconTransferOut,
   IconTrash,
 } from '@tabler/icons-react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { Availability, SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { useClusterSelect, useHasServers } from '../../api/clusterHooks.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { Availability, SwarmNode } from '#shared/model/swarm/node.ts'
+import { useClusterSelect, useHasServers } from '#api/clusterHooks.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import {
   toAvailabilityAction,

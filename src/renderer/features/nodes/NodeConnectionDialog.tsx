@@ -2,14 +2,14 @@
 // that node.
 import { Modal, SegmentedControl } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import type { Connection, ConnectionDraft } from '../../../shared/model/connection.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnections } from '../../api/clusterHooks.ts'
-import { appInfoQuery } from '../../api/queries.ts'
-import { DialogForm } from '../../ui/form/DialogForm.tsx'
-import type { SubmitHandler } from '../../ui/form/useFormState.ts'
+import type { Connection, ConnectionDraft } from '#shared/model/connection.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useConnections } from '#api/clusterHooks.ts'
+import { appInfoQuery } from '#api/queries.ts'
+import { DialogForm } from '#ui/form/DialogForm.tsx'
+import type { SubmitHandler } from '#ui/form/useFormState.ts'
 import {
   emptyForm,
   toConnectionForm,

@@ -2,20 +2,20 @@
 // or enter custom settings.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useTransportStatus } from '../../api/clusterHooks.ts'
-import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import { DescriptionList } from '../../ui/DescriptionList.tsx'
-import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
-import typography from '../../ui/typography.module.css'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useTransportStatus } from '#api/clusterHooks.ts'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
+import { DescriptionList } from '#ui/DescriptionList.tsx'
+import { RelativeTime } from '#ui/RelativeTime.tsx'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
+import typography from '#ui/typography.module.css'
 import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
 import { hostKeyOf } from '../connections/sshErrorDetails.ts'
 import { formatLatency } from '../connections/latency.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import { notifyError } from '#ui/notice/notifyError.ts'
 import { NodeAuthPrompt } from '../nodeConnections/NodeAuthPrompt.tsx'
 import {
   linkStatus,
@@ -25,7 +25,7 @@ import {
 } from '../nodeConnections/formatNodeConnection.ts'
 import { NodeConnectionDialog } from './NodeConnectionDialog.tsx'
 import classes from './NodeDetails.module.css'
-import { confirmRemoval } from '../../ui/dialog/ConfirmRemoval.tsx'
+import { confirmRemoval } from '#ui/dialog/ConfirmRemoval.tsx'
 
 export interface NodeConnectionPanelProps {
   readonly connectionId: string

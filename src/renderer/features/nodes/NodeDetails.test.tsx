@@ -1,17 +1,17 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
-import { AppError, type AppErrorExtras, type ErrorCode } from '../../../shared/errors.ts'
-import { defaultPruneOptions } from '../../../shared/storage/prunePlan.ts'
-import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
-import { connection, health, node } from '../../../testing/renderer/apiFixtures.ts'
+import { AppError, type AppErrorExtras, type ErrorCode } from '#shared/errors.ts'
+import { defaultPruneOptions } from '#shared/storage/prunePlan.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import { connection, health, node } from '#testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,
   renderCluster,
   type RenderClusterOptions,
-} from '../../../testing/renderer/renderCluster.tsx'
+} from '#testing/renderer/renderCluster.tsx'
 import { NodeDetails } from './NodeDetails.tsx'
-import { machine, nodeConnectionInfo } from '../../../testing/renderer/nodeFixtures.ts'
+import { machine, nodeConnectionInfo } from '#testing/renderer/nodeFixtures.ts'
 import { NodeDiskPanel } from './NodeDiskPanel.tsx'
 import { NodesPage } from './NodesPage.tsx'
 import { ManageNodesMenu } from './ManageNodesMenu.tsx'

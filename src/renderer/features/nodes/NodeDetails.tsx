@@ -1,16 +1,16 @@
 // A node's labels, its direct connection, and the system information that was read over that connection.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { EmptyState } from '../../ui/page/EmptyState.tsx'
-import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import { DescriptionList } from '../../ui/DescriptionList.tsx'
-import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { EmptyState } from '#ui/page/EmptyState.tsx'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
+import { DescriptionList } from '#ui/DescriptionList.tsx'
+import { LoadingRows } from '#ui/page/LoadingRows.tsx'
 import { pluginFacts } from './formatSystemInfo.ts'
 import { NodeConnectionPanel } from './NodeConnectionPanel.tsx'
 import { NodeLabels } from './NodeLabels.tsx'
 import { SystemInfoPanel } from './SystemInfoPanel.tsx'
 import type { NodeConnections } from '../nodeConnections/useNodeConnections.ts'
 import classes from './NodeDetails.module.css'
-import { useHasServers } from '../../api/clusterHooks.ts'
+import { useHasServers } from '#api/clusterHooks.ts'
 
 export interface NodeDetailsProps {
   readonly connectionId: string

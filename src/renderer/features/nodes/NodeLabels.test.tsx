@@ -2,8 +2,8 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { node } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { node } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { NodeLabels } from './NodeLabels.tsx'
 
 const editorWith = (labels: Record<string, string>) => <NodeLabels node={node({ id: 'n4', labels })} />

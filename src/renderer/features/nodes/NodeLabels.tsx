@@ -1,5 +1,5 @@
 // Edits node labels. Engine labels are read-only, because they can be changed only on the node itself.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { formatLabels } from '../nodeConnections/nodeHelpers.ts'
 import classes from './NodePage.module.css'

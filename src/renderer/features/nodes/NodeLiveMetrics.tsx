@@ -1,10 +1,10 @@
 // Shows current node metrics that have no chart: usage per core, load average, swap and Linux pressure stall
 // information (PSI).
-import type { NodeMetrics } from '../../../shared/model/metrics.ts'
-import { useMetrics } from '../../api/useMetrics.ts'
-import { SummaryBar } from '../../ui/page/SummaryBar.tsx'
-import { formatBytes } from '../../ui/format.ts'
-import { getUsageLevel } from '../../ui/status/UsageBar.tsx'
+import type { NodeMetrics } from '#shared/model/metrics.ts'
+import { useMetrics } from '#api/useMetrics.ts'
+import { SummaryBar } from '#ui/page/SummaryBar.tsx'
+import { formatBytes } from '#ui/format.ts'
+import { getUsageLevel } from '#ui/status/UsageBar.tsx'
 import { formatPercent } from '../metrics/formatMetrics.ts'
 import classes from './NodeLiveMetrics.module.css'
 

@@ -7,8 +7,8 @@ import {
   IconTransferOut,
   IconTrash,
 } from '@tabler/icons-react'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { useClusterSelect } from '#api/clusterHooks.ts'
 import {
   toAvailabilityAction,
   toDrainAction,
@@ -17,7 +17,7 @@ import {
   getRemoveDisabledReason,
   getRoleDisabledReason,
 } from '../nodeConnections/nodeHelpers.ts'
-import { ActionMenuItems, HeaderActions, type ObjectActions } from '../../ui/page/ObjectActions.tsx'
+import { ActionMenuItems, HeaderActions, type ObjectActions } from '#ui/page/ObjectActions.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
 
 interface NodeMenuProps {

@@ -2,12 +2,8 @@
 import { screen } from '@testing-library/react'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
-import { health, node, operation, reason, service, task } from '../../../testing/renderer/apiFixtures.ts'
-import {
-  renderCluster,
-  threeManagers,
-  type RenderClusterOptions,
-} from '../../../testing/renderer/renderCluster.tsx'
+import { health, node, operation, reason, service, task } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster, threeManagers, type RenderClusterOptions } from '#testing/renderer/renderCluster.tsx'
 import { NodePage } from './NodePage.tsx'
 
 const node4 = node({ id: 'n4', hostname: 'node4', state: 'down', message: 'heartbeat failure' })

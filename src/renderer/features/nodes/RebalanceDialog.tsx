@@ -1,8 +1,8 @@
 // Lets the user choose which services to restart in order to redistribute their tasks.
 import { Checkbox } from '@mantine/core'
 import { useMemo } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { useFormState } from '../../ui/form/useFormState.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { useFormState } from '#ui/form/useFormState.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import classes from './RebalanceDialog.module.css'
 import type { ActionDialogProps } from '../actions/useActionDialog.tsx'

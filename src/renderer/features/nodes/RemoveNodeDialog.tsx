@@ -1,6 +1,6 @@
 // Removes nodes from the swarm.
 import { useMemo } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { withSelectedNodes } from './withSelectedNodes.ts'
 import { DrainPlacementTable } from './DrainPlacementTable.tsx'

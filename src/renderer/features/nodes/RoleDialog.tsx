@@ -1,6 +1,6 @@
 // Promotes or demotes a node.
 import { useState } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'

@@ -1,5 +1,5 @@
 import { Button } from '@mantine/core'
-import { formatList } from '../../ui/format.ts'
+import { formatList } from '#ui/format.ts'
 import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { useUnconnectedNodes } from '../nodeConnections/useNodeConnections.ts'
 import classes from './NodesPage.module.css'

@@ -1,7 +1,7 @@
 // Computes the remaining lifetime of node certificates and whether their renewal is overdue.
-import { byName } from '../../../shared/text/naturalSort.ts'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import type { NodeCertificate } from '../../../shared/model/swarm/swarm.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { NodeCertificate } from '#shared/model/swarm/swarm.ts'
 
 export interface CertificateRow {
   readonly nodeId: string

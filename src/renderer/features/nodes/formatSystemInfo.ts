@@ -1,7 +1,7 @@
 // Formats a node's system information and flags values that need attention.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { NodeMachine } from '../../../shared/model/nodeConnection.ts'
-import { formatBytes, formatExact, formatPlural, formatSeconds } from '../../ui/format.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { NodeMachine } from '#shared/model/nodeConnection.ts'
+import { formatBytes, formatExact, formatPlural, formatSeconds } from '#ui/format.ts'
 import { certificateRows, formatTimeLeft } from './certificateExpiry.ts'
 
 export interface MachineFact {

@@ -1,7 +1,7 @@
 // Builds a fallback title for a node action dialog, using hostnames instead of node IDs.
 // The dialog shows this title while the preview is loading or after the preview fails.
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { nodeOf, useClusterSnapshots } from '../../api/clusterHooks.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { nodeOf, useClusterSnapshots } from '#api/clusterHooks.ts'
 import { provisionalTitle } from '../actions/actionLabels.ts'
 
 type NodeAction = Extract<ActionInput, { readonly node: string }>

@@ -1,9 +1,9 @@
 // Single-key shortcuts for a node's row and page. They are listed in appShell/shortcuts.ts.
 import { useCallback } from 'react'
 import { useNavigate } from 'react-router'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { address } from '../../api/pageUrls.ts'
-import { useConnectionId, useHasServers } from '../../api/clusterHooks.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { address } from '#api/pageUrls.ts'
+import { useConnectionId, useHasServers } from '#api/clusterHooks.ts'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
 

@@ -1,6 +1,6 @@
 // When several nodes are drained or removed together, each action must list the other selected nodes.
 // Otherwise the plan could move tasks onto a node that is about to be drained too.
-import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
 
 type DrainOrRemove = Extract<ActionInput, { readonly kind: 'node.drain' | 'node.remove' }>
 

@@ -1,7 +1,7 @@
 // Shows a command's output and exit code for each task in which the command ran.
 import { useLayoutEffect, useRef } from 'react'
-import type { CommandResult } from '../../../shared/state/operation.ts'
-import { CopyButton } from '../../ui/CopyButton.tsx'
+import type { CommandResult } from '#shared/state/operation.ts'
+import { CopyButton } from '#ui/CopyButton.tsx'
 import classes from './CommandOutput.module.css'
 
 /** The view scrolls to new output automatically if it is within this distance of the bottom. */

@@ -1,6 +1,6 @@
 // Shows the side effects of a successful operation, each with the action that avoids it.
 import { Button, Group } from '@mantine/core'
-import type { Operation } from '../../../shared/state/operation.ts'
+import type { Operation } from '#shared/state/operation.ts'
 import { AdviceText } from '../actions/AdviceText.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 

@@ -1,8 +1,8 @@
 // An operation's progress bar. Up to 12 items, such as tasks, get one segment each. For more items, the bar is
 // continuous.
-import type { Operation } from '../../../shared/state/operation.ts'
-import { formatCount } from '../../ui/format.ts'
-import typography from '../../ui/typography.module.css'
+import type { Operation } from '#shared/state/operation.ts'
+import { formatCount } from '#ui/format.ts'
+import typography from '#ui/typography.module.css'
 import { operationStatus } from './operationStatus.ts'
 import classes from './Operations.module.css'
 

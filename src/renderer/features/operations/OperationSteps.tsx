@@ -1,7 +1,7 @@
 // Lists the steps of a multi-step operation with their status.
-import type { Operation, OperationStep } from '../../../shared/state/operation.ts'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
-import type { LabeledStatus } from '../../ui/status/status.ts'
+import type { Operation, OperationStep } from '#shared/state/operation.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
+import type { LabeledStatus } from '#ui/status/status.ts'
 import classes from './Operations.module.css'
 import { withoutAdvice, withoutShownReasons } from './repeatedErrors.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { sampleOperation } from '../../../testing/shared/samples.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { sampleOperation } from '#testing/shared/samples.ts'
 import {
   selectTrayOperations,
   operationStatus,

@@ -1,6 +1,6 @@
 // Status icons and labels for operations, and the rules for which operations the tray shows.
-import { wasInterrupted, type Operation, type OperationState } from '../../../shared/state/operation.ts'
-import type { LabeledStatus } from '../../ui/status/status.ts'
+import { wasInterrupted, type Operation, type OperationState } from '#shared/state/operation.ts'
+import type { LabeledStatus } from '#ui/status/status.ts'
 
 export const operationStatuses: Readonly<Record<OperationState, LabeledStatus>> = {
   running: { status: 'busy', word: 'Running' },

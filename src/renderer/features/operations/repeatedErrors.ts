@@ -1,5 +1,5 @@
 // An operation records an error in its step, its log and its result. A screen shows only the result's copy.
-import type { Operation, OperationStep } from '../../../shared/state/operation.ts'
+import type { Operation, OperationStep } from '#shared/state/operation.ts'
 
 /** Clears the reason of each failed step if `shown` already contains it. */
 export const withoutShownReasons = (steps: readonly OperationStep[], shown = ''): OperationStep[] =>

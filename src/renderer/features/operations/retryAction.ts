@@ -1,6 +1,6 @@
 // Resumes a multi-step operation that stopped or failed partway.
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { Operation } from '#shared/state/operation.ts'
 
 /**
  * Returns the action that resumes an operation, skipping its finished steps. Returns null if the operation

@@ -1,6 +1,6 @@
 import { useState } from 'react'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { notifyError } from '#ui/notice/notifyError.ts'
 
 export function useStopOperation(operationId: string) {
   const client = useClient()

@@ -1,6 +1,6 @@
-import type { LabeledStatus } from '../../ui/status/status.ts'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+import type { LabeledStatus } from '#ui/status/status.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 import type { Severity } from '../problems/problemSeverities.ts'
 import classes from './Overview.module.css'
 

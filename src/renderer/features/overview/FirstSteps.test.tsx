@@ -1,11 +1,11 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { sampleOperation } from '../../../testing/shared/samples.ts'
-import { address } from '../../api/pageUrls.ts'
-import { useCluster } from '../../api/clusterHooks.ts'
-import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { sampleOperation } from '#testing/shared/samples.ts'
+import { address } from '#api/pageUrls.ts'
+import { useCluster } from '#api/clusterHooks.ts'
+import { service } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { FirstSteps } from './FirstSteps.tsx'
 
 const Shown = () => <FirstSteps state={useCluster()} />

@@ -1,9 +1,9 @@
 // The number of problems at the top of Overview, followed by the state of the managers and tasks.
 import { Button } from '@mantine/core'
-import type { ClusterHealth } from '../../../shared/state/cluster.ts'
-import { formatProblemCount } from '../../../shared/state/problem.ts'
-import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
-import { formatExact, formatPlural } from '../../ui/format.ts'
+import type { ClusterHealth } from '#shared/state/cluster.ts'
+import { formatProblemCount } from '#shared/state/problem.ts'
+import type { ClusterSnapshot } from '#api/clusterHooks.ts'
+import { formatExact, formatPlural } from '#ui/format.ts'
 import { MuteMenu } from '../problems/MuteMenu.tsx'
 import { useProblems } from '../problems/useProblems.ts'
 import classes from '../problems/Problems.module.css'

@@ -1,9 +1,9 @@
 // Shows a few nodes with their tasks.
 import { memo, useMemo } from 'react'
 import { Link, useNavigate } from 'react-router'
-import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
-import { address } from '../../api/pageUrls.ts'
-import { formatBytes, formatCores, formatPlural } from '../../ui/format.ts'
+import type { ClusterSnapshot } from '#api/clusterHooks.ts'
+import { address } from '#api/pageUrls.ts'
+import { formatBytes, formatCores, formatPlural } from '#ui/format.ts'
 import { AddNodeButton } from '../nodes/addNode/AddNodeButton.tsx'
 import { JoinTokensButton } from '../nodes/JoinTokensButton.tsx'
 import { useProblems } from '../problems/useProblems.ts'

@@ -1,9 +1,9 @@
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import { health, reason } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { health, reason } from '#testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { OverviewPage } from './OverviewPage.tsx'
 
 it('lists six problems with their actions and output, and expands to show the rest', async () => {

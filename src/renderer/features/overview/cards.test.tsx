@@ -1,9 +1,9 @@
 import { screen, within } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { STOPPED_LABEL } from '../../../shared/model/swarm/service.ts'
-import { reason, service } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { address } from '../../api/pageUrls.ts'
+import { STOPPED_LABEL } from '#shared/model/swarm/service.ts'
+import { reason, service } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
+import { address } from '#api/pageUrls.ts'
 import { OverviewPage } from './OverviewPage.tsx'
 
 const region = (name: string) => within(screen.getByRole('region', { name }))

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { applyClusterChanges, emptySnapshot } from '../../api/applyClusterChanges.ts'
-import { change, node, task } from '../../../testing/renderer/apiFixtures.ts'
+import { applyClusterChanges, emptySnapshot } from '#api/applyClusterChanges.ts'
+import { change, node, task } from '#testing/renderer/apiFixtures.ts'
 import { nodeTiles } from './nodeTiles.ts'
 
 const leader = { leader: true, reachability: 'reachable' as const, address: '' }

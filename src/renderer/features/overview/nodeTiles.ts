@@ -1,10 +1,10 @@
 // Selects and orders the nodes and tasks for the node map.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { byName } from '../../../shared/text/naturalSort.ts'
-import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
-import { currentTasks } from '../../ui/status/taskPhases.ts'
-import { nodeStatus, type LabeledStatus } from '../../ui/status/status.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { ClusterObjects } from '#api/applyClusterChanges.ts'
+import { currentTasks } from '#ui/status/taskPhases.ts'
+import { nodeStatus, type LabeledStatus } from '#ui/status/status.ts'
 import { findWorstSeverity, type Severities, type Severity } from '../problems/problemSeverities.ts'
 
 export interface NodeTileData {

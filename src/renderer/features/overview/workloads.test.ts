@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { node, service } from '../../../testing/renderer/apiFixtures.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { node, service } from '#testing/renderer/apiFixtures.ts'
 import { findWorkloadAddress } from '../stacks/workloadAddress.ts'
 import { groupWorkloads, pickWorkloads } from './workloads.ts'
 

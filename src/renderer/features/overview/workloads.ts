@@ -1,8 +1,8 @@
 // Selects the stacks, apps and standalone services that get a card on Overview.
-import { isApp } from '../../../shared/apps/appStateLabels.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { mayHaveSites } from '../../../shared/network/siteCheckUrls.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
+import { isApp } from '#shared/apps/appStateLabels.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { mayHaveSites } from '#shared/network/siteCheckUrls.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import { findWorstSeverity, type Severities, type Severity } from '../problems/problemSeverities.ts'
 
 export interface Workload {

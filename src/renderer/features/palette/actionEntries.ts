@@ -1,8 +1,8 @@
 // Builds the command palette entries for a query that contains a verb, such as `restart web`.
-import { offers, type ActionInput } from '../../../shared/actions/index.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
+import { offers, type ActionInput } from '#shared/actions/index.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { getCapabilities } from '#shared/swarm/capabilities.ts'
 import { actionsGroup, type PaletteEffect, type PaletteClusterState, type AddEntry } from './entryTypes.ts'
 import { matchVerb, type VerbMatch } from './matchVerb.ts'
 import { findMatches } from './search.ts'

@@ -1,9 +1,9 @@
 // Types and group names shared by the modules that build command palette entries.
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { TerminalTarget } from '../../../shared/model/containers/terminal.ts'
-import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
-import type { Status } from '../../ui/status/status.ts'
-import type { Connection } from '../../../shared/model/connection.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { TerminalTarget } from '#shared/model/containers/terminal.ts'
+import type { ClusterSnapshot } from '#api/clusterHooks.ts'
+import type { Status } from '#ui/status/status.ts'
+import type { Connection } from '#shared/model/connection.ts'
 import type { PageControl } from './revealControl.ts'
 
 export type PaletteEffect =

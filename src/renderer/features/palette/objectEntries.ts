@@ -1,7 +1,7 @@
 // Builds the command palette entries that open an object, such as a service, a node or a secret.
-import type { Connection } from '../../../shared/model/connection.ts'
-import { address } from '../../api/pageUrls.ts'
-import { nodeStatus, serviceStatus, type Status } from '../../ui/status/status.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import { address } from '#api/pageUrls.ts'
+import { nodeStatus, serviceStatus, type Status } from '#ui/status/status.ts'
 import type { PaletteClusterState, ExtraObjectNames, AddEntry } from './entryTypes.ts'
 import { Distance, findMatches, type Searchable, type SearchMatch } from './search.ts'
 import {

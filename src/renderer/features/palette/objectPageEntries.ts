@@ -26,7 +26,7 @@ import {
   toStackItems,
   type SearchItem,
 } from './searchItems.ts'
-import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
+import { getCapabilities } from '#shared/swarm/capabilities.ts'
 
 /** Among equally good verbs, the object with the closest name comes first. */
 const NAME_WEIGHT = 0.01

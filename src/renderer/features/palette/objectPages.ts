@@ -1,6 +1,6 @@
 // The tabs, panels and buttons on the page of each kind of object. The palette offers them for queries such as
 // `logs shop_api` or `shop_api environment`.
-import { address } from '../../api/pageUrls.ts'
+import { address } from '#api/pageUrls.ts'
 import type { PageControl } from './revealControl.ts'
 
 export interface ObjectPage<Target = string> extends PageControl {

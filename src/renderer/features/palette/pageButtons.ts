@@ -1,5 +1,5 @@
 // Makes buttons from various pages available in the command palette, so that users need not know where they are.
-import { address } from '../../api/pageUrls.ts'
+import { address } from '#api/pageUrls.ts'
 
 export interface PageButton {
   /** The text of the palette entry. */

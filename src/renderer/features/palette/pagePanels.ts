@@ -1,5 +1,5 @@
 // The panels and settings that the command palette can scroll to.
-import { address } from '../../api/pageUrls.ts'
+import { address } from '#api/pageUrls.ts'
 
 export interface PagePanel {
   readonly label: string

@@ -1,16 +1,16 @@
 // Checks that the palette finds every route and action kind. `e2e/specs/palette.spec.ts` checks the tabs, panels
 // and buttons, because only the pages know them.
 import { expect, test } from 'vitest'
-import { action, type ActionKind, offers } from '../../../shared/actions/index.ts'
-import { databaseLabel } from '../../../shared/databases/databaseStateLabels.ts'
-import { change, connection, node, service, task } from '../../../testing/renderer/apiFixtures.ts'
-import { applyClusterChanges, emptySnapshot } from '../../api/applyClusterChanges.ts'
-import { clusterPages, matchClusterPage } from '../../api/clusterPages.ts'
+import { action, type ActionKind, offers } from '#shared/actions/index.ts'
+import { databaseLabel } from '#shared/databases/databaseStateLabels.ts'
+import { change, connection, node, service, task } from '#testing/renderer/apiFixtures.ts'
+import { applyClusterChanges, emptySnapshot } from '#api/applyClusterChanges.ts'
+import { clusterPages, matchClusterPage } from '#api/clusterPages.ts'
 import { clusterRoutes } from '../../routes.tsx'
 import type { PaletteClusterState } from './entryTypes.ts'
 import { findPaletteEntries } from './paletteEntries.ts'
-import { sampleNetwork } from '../../../testing/shared/samples.ts'
-import { STOPPED_CONSTRAINT } from '../../../shared/model/swarm/stoppedService.ts'
+import { sampleNetwork } from '#testing/shared/samples.ts'
+import { STOPPED_CONSTRAINT } from '#shared/model/swarm/stoppedService.ts'
 
 const database = databaseLabel({
   engine: 'postgres',

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { applyClusterChanges, emptySnapshot } from '../../api/applyClusterChanges.ts'
-import { change, connection, node, service } from '../../../testing/renderer/apiFixtures.ts'
+import { applyClusterChanges, emptySnapshot } from '#api/applyClusterChanges.ts'
+import { change, connection, node, service } from '#testing/renderer/apiFixtures.ts'
 import type { PaletteClusterState } from './entryTypes.ts'
 import { findPaletteEntries } from './paletteEntries.ts'
 

@@ -1,7 +1,7 @@
 // Searches all connected clusters for the command palette's query, then groups and ranks the results.
-import { getAffectedResources } from '../../../shared/actions/index.ts'
-import type { Connection } from '../../../shared/model/connection.ts'
-import { canOpenPage } from '../../api/useStackScope.ts'
+import { getAffectedResources } from '#shared/actions/index.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import { canOpenPage } from '#api/useStackScope.ts'
 import { addActionEntries } from './actionEntries.ts'
 import {
   actionsGroup,

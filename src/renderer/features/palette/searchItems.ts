@@ -1,9 +1,9 @@
 // Converts services, nodes and stacks into items that the command palette can search.
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 import { Distance, type Searchable } from './search.ts'
-import { isApp } from '../../../shared/apps/appStateLabels.ts'
-import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
+import { isApp } from '#shared/apps/appStateLabels.ts'
+import { readDatabaseRecord } from '#shared/databases/databaseStateLabels.ts'
 
 export interface SearchItem<T> extends Searchable {
   readonly value: T

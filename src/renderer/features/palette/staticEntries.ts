@@ -1,8 +1,8 @@
 // Lists the palette entries that do not depend on the cluster state: clusters, pages and Swarmdeck commands.
-import type { Connection } from '../../../shared/model/connection.ts'
-import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
-import { address } from '../../api/pageUrls.ts'
-import { commandKey } from '../../ui/navigation/shortcuts.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import { getCapabilities } from '#shared/swarm/capabilities.ts'
+import { address } from '#api/pageUrls.ts'
+import { commandKey } from '#ui/navigation/shortcuts.ts'
 import {
   actionsGroup,
   type PaletteEffect,
@@ -17,7 +17,7 @@ import {
   getPageUrl,
   matchClusterPage,
   type ClusterPage,
-} from '../../api/clusterPages.ts'
+} from '#api/clusterPages.ts'
 
 export interface StaticEntry {
   readonly entry: PaletteEntry

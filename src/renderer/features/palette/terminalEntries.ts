@@ -1,6 +1,6 @@
 // Builds the command palette entries that open a terminal on a node or in a running task.
-import type { TerminalTarget } from '../../../shared/model/containers/terminal.ts'
-import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
+import type { TerminalTarget } from '#shared/model/containers/terminal.ts'
+import { getCapabilities } from '#shared/swarm/capabilities.ts'
 import { terminalsGroup, type PaletteEntry, type PaletteClusterState } from './entryTypes.ts'
 import { findMatches } from './search.ts'
 import { toSearchItem, toServiceItems, toNodeItems, isNameMatch } from './searchItems.ts'

@@ -1,4 +1,4 @@
-import type { PortForward } from '../../../shared/model/containers/portForward.ts'
+import type { PortForward } from '#shared/model/containers/portForward.ts'
 
 /** The URL of a forwarded port. It works only on the computer that runs Swarmdeck. */
 export const localAddress = ({ port, localPort }: PortForward): string =>

@@ -1,6 +1,6 @@
 // Gives the always-on host access to a node. That requires this computer to have access first.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import { useConnectionId } from '../../api/clusterHooks.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { useConnectionId } from '#api/clusterHooks.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { ConnectNodesButton } from '../nodeConnections/ConnectNodesButton.tsx'
 import { useNodeConnections } from '../nodeConnections/useNodeConnections.ts'

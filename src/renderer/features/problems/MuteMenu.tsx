@@ -1,11 +1,11 @@
 import { Menu } from '@mantine/core'
 import { IconBell, IconBellOff } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
-import { UNTIL_RESOLVED } from '../../../shared/state/alert.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/clusterHooks.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
-import { ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
+import { UNTIL_RESOLVED } from '#shared/state/alert.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import { notifyError } from '#ui/notice/notifyError.ts'
+import { ActionMenuItems } from '#ui/page/ObjectActions.tsx'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
 
 interface MuteMenuProps {

@@ -1,8 +1,8 @@
 // Opens the setup wizard, which makes a server leave the swarm and join it again.
 import { Button } from '@mantine/core'
-import type { HealthReason } from '../../../shared/state/cluster.ts'
-import { useConnectionId } from '../../api/clusterHooks.ts'
-import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import type { HealthReason } from '#shared/state/cluster.ts'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
 import { useDisabledReason, useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
 

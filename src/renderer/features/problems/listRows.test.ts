@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import type { HealthReason, SwarmEvent } from '../../../shared/state/cluster.ts'
-import type { ExposureFinding } from '../../../shared/state/exposure.ts'
-import type { FailureCause, SinglePoint } from '../../../shared/state/nodeFailure.ts'
-import { health, reason, service } from '../../../testing/renderer/apiFixtures.ts'
+import type { HealthReason, SwarmEvent } from '#shared/state/cluster.ts'
+import type { ExposureFinding } from '#shared/state/exposure.ts'
+import type { FailureCause, SinglePoint } from '#shared/state/nodeFailure.ts'
+import { health, reason, service } from '#testing/renderer/apiFixtures.ts'
 import { buildUncountedGroups } from './listRows.ts'
-import { toUnpinAction } from '../../../shared/state/unpin.ts'
+import { toUnpinAction } from '#shared/state/unpin.ts'
 
 const now = Date.parse('2026-01-02T12:00:00.000Z')
 const finding = (

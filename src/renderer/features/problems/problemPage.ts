@@ -1,5 +1,5 @@
-import type { Problem } from '../../../shared/state/problem.ts'
-import { address } from '../../api/pageUrls.ts'
+import type { Problem } from '#shared/state/problem.ts'
+import { address } from '#api/pageUrls.ts'
 
 /** The page that explains a problem, and the label of the button that opens it. */
 export function getProblemPage(

@@ -1,5 +1,5 @@
 // Finds the nodes, services and stacks that the problems are about, so that their cards agree with the list.
-import type { ProblemRow } from '../../../shared/state/problem.ts'
+import type { ProblemRow } from '#shared/state/problem.ts'
 
 export type Severity = ProblemRow['severity']
 /** The keys are a kind and a reference, as in `stack shop`. A reference is an ID or a name. */

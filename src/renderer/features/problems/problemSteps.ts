@@ -1,6 +1,6 @@
 // Decides which buttons a problem has, and which of them is the next step.
-import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { Problem } from '../../../shared/state/problem.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { Problem } from '#shared/state/problem.ts'
 import { getProblemPage } from './problemPage.ts'
 
 export type Step =

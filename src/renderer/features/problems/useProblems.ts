@@ -1,14 +1,14 @@
 // The open cluster's problems. All components share one stream, so that they show the same number.
 import { useEffect } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import { isCounted, type ProblemRow } from '../../../shared/state/problem.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
-import { useApi } from '../../api/ApiProvider.tsx'
-import { useClusterStore, useLiveValue } from '../../api/clusterHooks.ts'
-import type { ClusterStore } from '../../api/clusterStore.ts'
-import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
-import type { LiveApi } from '../../api/liveApi.ts'
-import { liveValue } from '../../api/liveValue.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import { isCounted, type ProblemRow } from '#shared/state/problem.ts'
+import { memoize } from '#shared/util/memoize.ts'
+import { useApi } from '#api/ApiProvider.tsx'
+import { useClusterStore, useLiveValue } from '#api/clusterHooks.ts'
+import type { ClusterStore } from '#api/clusterStore.ts'
+import { keepStreamOpen } from '#api/keepStreamOpen.ts'
+import type { LiveApi } from '#api/liveApi.ts'
+import { liveValue } from '#api/liveValue.ts'
 import { listSeverities } from './problemSeverities.ts'
 
 function summarize(all: readonly ProblemRow[] | null, error: AppErrorData | null = null) {

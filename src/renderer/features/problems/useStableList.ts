@@ -1,6 +1,6 @@
 // Freezes a list's order while it is hovered or focused, so that rows do not move under the pointer.
-import { useStableOrder } from '../../ui/table/stableOrder.ts'
-import { useHoverOrFocus, type HoverOrFocus } from '../../ui/table/useHoverOrFocus.ts'
+import { useStableOrder } from '#ui/table/stableOrder.ts'
+import { useHoverOrFocus, type HoverOrFocus } from '#ui/table/useHoverOrFocus.ts'
 
 /** Returns the items in display order, and event handlers to attach to the list element. */
 export function useStableList<Item>(

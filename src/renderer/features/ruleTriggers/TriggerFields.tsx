@@ -2,16 +2,16 @@
 // service. A schedule also shows its next run times.
 import { Checkbox, Menu, NumberInput, SegmentedControl, Select, TextInput } from '@mantine/core'
 import { useMemo } from 'react'
-import { loadTrigger } from '../../../shared/state/automation.ts'
-import { useAlertRules } from '../../api/useAlertRules.ts'
+import { loadTrigger } from '#shared/state/automation.ts'
+import { useAlertRules } from '#api/useAlertRules.ts'
 import { searchableSelectProps } from '../../theme/searchableSelectProps.ts'
-import { useNow } from '../../ui/useNow.ts'
+import { useNow } from '#ui/useNow.ts'
 import { formatRunTime } from './ruleLabels.ts'
-import { formatTimeUntil } from '../../ui/format.ts'
+import { formatTimeUntil } from '#ui/format.ts'
 import { AutoscalingPreview, type ScaleTarget } from './AutoscalingPreview.tsx'
 import { localTimeZone, type TriggerState } from './useTrigger.ts'
 import classes from './Triggers.module.css'
-import { useStacksBlock } from '../../api/useStackScope.ts'
+import { useStacksBlock } from '#api/useStackScope.ts'
 
 const TRIGGER_KINDS = [
   { value: 'now', label: 'Run now' },

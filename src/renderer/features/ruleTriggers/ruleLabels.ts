@@ -1,8 +1,8 @@
 // Formats the triggers, run times and status of automation rules.
-import type { AlertRule } from '../../../shared/state/alert.ts'
-import type { AutomationRule, AutomationState, Schedule } from '../../../shared/state/automation.ts'
-import type { LabeledStatus } from '../../ui/status/status.ts'
-import { isHostMissing, NO_HOST } from '../../../shared/state/clusterHost.ts'
+import type { AlertRule } from '#shared/state/alert.ts'
+import type { AutomationRule, AutomationState, Schedule } from '#shared/state/automation.ts'
+import type { LabeledStatus } from '#ui/status/status.ts'
+import { isHostMissing, NO_HOST } from '#shared/state/clusterHost.ts'
 
 const DAY_FORMAT = {
   weekday: 'short',

@@ -2,11 +2,11 @@
 import { Group, Input, Radio } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useState, type ReactNode } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { AutomationDraft } from '../../../shared/state/automation.ts'
-import type { ClusterHost } from '../../../shared/state/clusterHost.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterHost } from '../../api/useClusterHost.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { AutomationDraft } from '#shared/state/automation.ts'
+import type { ClusterHost } from '#shared/state/clusterHost.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useClusterHost } from '#api/useClusterHost.ts'
 
 export interface RulePlacement {
   /** Null if no host watches the cluster. */

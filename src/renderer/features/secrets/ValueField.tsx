@@ -13,9 +13,9 @@ import {
   TextInput,
 } from '@mantine/core'
 import { useState } from 'react'
-import type { ObjectKind, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
-import { formatBytes } from '../../ui/format.ts'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+import type { ObjectKind, SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
+import { formatBytes } from '#ui/format.ts'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 import {
   SIZE_LIMIT_KIB,
   readFileValue,
@@ -26,7 +26,7 @@ import {
   type ValueSource,
 } from './valueForm.ts'
 import classes from './Secrets.module.css'
-import { CopyButton } from '../../ui/CopyButton.tsx'
+import { CopyButton } from '#ui/CopyButton.tsx'
 
 export interface ValueFieldProps {
   readonly kind: ObjectKind

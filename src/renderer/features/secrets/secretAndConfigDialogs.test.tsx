@@ -1,16 +1,12 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import type { SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
-import { versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  type FakeHandlers,
-} from '../../../testing/renderer/renderCluster.tsx'
-import { operation } from '../../../testing/renderer/clusterFixtures.ts'
-import { preview } from '../../../testing/renderer/previewFixture.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
+import { versionOf } from '#shared/swarm/secretAndConfigVersions.ts'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
+import { operation } from '#testing/renderer/clusterFixtures.ts'
+import { preview } from '#testing/renderer/previewFixture.ts'
 import { ConfigContent } from './ConfigContent.tsx'
 import { ObjectVersions } from './SecretOrConfigPage.tsx'
 import { openCreate, openRenew, openRotate } from './openDialogs.tsx'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
-import { versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
+import type { SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
+import { versionOf } from '#shared/swarm/secretAndConfigVersions.ts'
 import { configView } from './ConfigContent.tsx'
 import { objectRows, getRemoveDisabledReason, formatVersion } from './secretAndConfigRows.ts'
 import { emptyValue, withRandomValue, parseValue, trimTrailingNewline } from './valueForm.ts'

@@ -1,7 +1,7 @@
 // Table rows, labels and available actions for secrets and configs.
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
-import { byVersion } from '../../../shared/swarm/secretAndConfigVersions.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
+import { byVersion } from '#shared/swarm/secretAndConfigVersions.ts'
 
 export interface ObjectRow {
   readonly object: SwarmObject

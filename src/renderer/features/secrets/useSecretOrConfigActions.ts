@@ -1,6 +1,6 @@
 import { IconRotate2, IconTrash } from '@tabler/icons-react'
-import { useConnectionId } from '../../api/clusterHooks.ts'
-import type { ObjectActions } from '../../ui/page/ObjectActions.tsx'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import type { ObjectActions } from '#ui/page/ObjectActions.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { openRotate } from './openDialogs.tsx'

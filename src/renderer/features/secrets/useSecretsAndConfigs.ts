@@ -1,9 +1,9 @@
 // Subscribes to a cluster's secrets and configs.
 import { useCallback, useMemo } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import type { SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useLatestStreamItem } from '#api/useLatestStreamItem.ts'
 
 export interface SecretsAndConfigs {
   /** Null until both lists have loaded. */

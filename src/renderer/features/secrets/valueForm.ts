@@ -1,8 +1,8 @@
 // Form state and validation for the value of a secret or config.
-import { assertNever } from '../../../shared/errors.ts'
-import type { ObjectData } from '../../../shared/actions/secrets.ts'
-import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
-import { alphabets, randomText } from '../../../shared/util/randomText.ts'
+import { assertNever } from '#shared/errors.ts'
+import type { ObjectData } from '#shared/actions/secrets.ts'
+import type { ObjectKind } from '#shared/model/swarm/secretOrConfig.ts'
+import { alphabets, randomText } from '#shared/util/randomText.ts'
 
 export type ValueSource = 'text' | 'file' | 'generated' | 'driver' | 'version'
 

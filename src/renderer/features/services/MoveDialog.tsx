@@ -1,8 +1,8 @@
 // A dialog that moves a service and its local data to another node.
 import { Select, TextInput } from '@mantine/core'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { ClusterContext, nodeOf, serviceOf, useCluster, useLiveCluster } from '../../api/clusterHooks.ts'
-import { useFormState } from '../../ui/form/useFormState.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { ClusterContext, nodeOf, serviceOf, useCluster, useLiveCluster } from '#api/clusterHooks.ts'
+import { useFormState } from '#ui/form/useFormState.ts'
 import type { ActionFormProps } from '../actions/ActionForm.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { useFreeDiskSpace } from '../metrics/useFreeDiskSpace.ts'

@@ -1,5 +1,5 @@
-import { formatExact, formatTimeUntil } from '../../ui/format.ts'
-import { useNowSelector } from '../../ui/useNow.ts'
+import { formatExact, formatTimeUntil } from '#ui/format.ts'
+import { useNowSelector } from '#ui/useNow.ts'
 
 export function NextRun({ at }: { readonly at: string }) {
   const remaining = useNowSelector((now) => formatTimeUntil(at, now))

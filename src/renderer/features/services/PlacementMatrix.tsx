@@ -2,11 +2,11 @@
 // that rule is amber.
 import { IconCheck, IconX } from '@tabler/icons-react'
 import { Link } from 'react-router'
-import type { PlacementTable } from '../../../shared/state/explainPlacement.ts'
-import { address } from '../../api/pageUrls.ts'
-import { useCluster } from '../../api/clusterHooks.ts'
-import { formatPlural } from '../../ui/format.ts'
-import { SimpleTable, type SimpleColumn } from '../../ui/table/SimpleTable.tsx'
+import type { PlacementTable } from '#shared/state/explainPlacement.ts'
+import { address } from '#api/pageUrls.ts'
+import { useCluster } from '#api/clusterHooks.ts'
+import { formatPlural } from '#ui/format.ts'
+import { SimpleTable, type SimpleColumn } from '#ui/table/SimpleTable.tsx'
 import classes from './ServiceDiagnosis.module.css'
 
 /**

@@ -1,9 +1,9 @@
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { endpoint } from '../../../shared/model/connection.ts'
-import { connection, node, service, task } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { endpoint } from '#shared/model/connection.ts'
+import { connection, node, service, task } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { PortLinks } from './PortLinks.tsx'
 
 it('links to a ready node, and shows ports that a browser cannot open as text', () => {

@@ -1,13 +1,13 @@
 // Lists published ports. Ports that a browser can open are rendered as links to a node.
 import { Anchor } from '@mantine/core'
 import { Fragment } from 'react'
-import type { PublishedPort, Service } from '../../../shared/model/swarm/service.ts'
-import { publishedPortUrl } from '../../../shared/network/publishedPortUrl.ts'
-import { useCluster } from '../../api/clusterHooks.ts'
+import type { PublishedPort, Service } from '#shared/model/swarm/service.ts'
+import { publishedPortUrl } from '#shared/network/publishedPortUrl.ts'
+import { useCluster } from '#api/clusterHooks.ts'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { openForwardPortDialog } from '../portForwarding/ForwardPortDialog.tsx'
 import { describePort } from './serviceHelpers.ts'
-import { isDatabasePort } from '../../../shared/databases/databasePorts.ts'
+import { isDatabasePort } from '#shared/databases/databasePorts.ts'
 
 export interface PortLinksProps {
   readonly services: readonly Pick<Service, 'id' | 'name' | 'ports' | 'image' | 'labels'>[]

@@ -1,5 +1,5 @@
 // The number of unplanned restarts. Zero is shown as a dash.
-import { Dash } from '../../ui/Dash.tsx'
+import { Dash } from '#ui/Dash.tsx'
 
 export interface RestartCountProps {
   readonly count: number

@@ -1,8 +1,8 @@
 import { screen, waitFor } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import { change, service } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { change, service } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { ActionOriginContext } from '../actions/useActionDialog.tsx'
 import { RollbackDialog } from './RollbackDialog.tsx'
 

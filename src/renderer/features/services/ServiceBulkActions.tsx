@@ -9,10 +9,10 @@ import {
   IconTrash,
 } from '@tabler/icons-react'
 import { Link } from 'react-router'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { address } from '../../api/pageUrls.ts'
-import { useCluster } from '../../api/clusterHooks.ts'
-import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { address } from '#api/pageUrls.ts'
+import { useCluster } from '#api/clusterHooks.ts'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
@@ -25,8 +25,8 @@ import {
   toScaleAction,
   getScaleDisabledReason,
 } from './serviceHelpers.ts'
-import { useStacksBlock } from '../../api/useStackScope.ts'
-import { hasJobLabel, isRunOnce } from '../../../shared/model/swarm/service.ts'
+import { useStacksBlock } from '#api/useStackScope.ts'
+import { hasJobLabel, isRunOnce } from '#shared/model/swarm/service.ts'
 
 export interface ServiceBulkActionsProps {
   readonly services: readonly Service[]

@@ -3,22 +3,22 @@
 import { Button, UnstyledButton } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import { Link } from 'react-router'
-import { localData, type Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { isTaskProblem, serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
-import type { HealthReason } from '../../../shared/state/cluster.ts'
+import { localData, type Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { isTaskProblem, serviceSeverity } from '#shared/services/serviceSeverity.ts'
+import type { HealthReason } from '#shared/state/cluster.ts'
 import {
   explainPlacement,
   rollbackRemedy,
   suggestRollback,
   type PlacementRemedy,
-} from '../../../shared/state/explainPlacement.ts'
-import { address } from '../../api/pageUrls.ts'
-import { allTasks } from '../../api/applyClusterChanges.ts'
-import { useCluster, useConnectionId } from '../../api/clusterHooks.ts'
-import { serviceStatus } from '../../ui/status/status.ts'
-import { formatBytes } from '../../ui/format.ts'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+} from '#shared/state/explainPlacement.ts'
+import { address } from '#api/pageUrls.ts'
+import { allTasks } from '#api/applyClusterChanges.ts'
+import { useCluster, useConnectionId } from '#api/clusterHooks.ts'
+import { serviceStatus } from '#ui/status/status.ts'
+import { formatBytes } from '#ui/format.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useContainerExit } from './useContainerExit.ts'
 import { RecentTaskExits } from './RecentTaskExits.tsx'

@@ -1,8 +1,8 @@
 import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { sampleOperation } from '../../../testing/shared/samples.ts'
+import { service } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
+import { sampleOperation } from '#testing/shared/samples.ts'
 import { ServiceHeader } from './ServiceHeader.tsx'
 
 it('shows a running move, and disables the changes that would make it fail', async () => {

@@ -1,6 +1,6 @@
-import { address } from '../../api/pageUrls.ts'
-import { useConnectionId } from '../../api/clusterHooks.ts'
-import { NotFound } from '../../ui/page/NotFound.tsx'
+import { address } from '#api/pageUrls.ts'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import { NotFound } from '#ui/page/NotFound.tsx'
 
 export function ServiceNotFound({ reference }: { readonly reference: string }) {
   const list = { to: address.services(useConnectionId()), name: 'services' }

@@ -1,6 +1,6 @@
 // Shows a service's running and desired replicas as a bar. For a job, shows the number of completed tasks.
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { ReplicaBar } from '../../ui/status/ReplicaBar.tsx'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { ReplicaBar } from '#ui/status/ReplicaBar.tsx'
 import { NextRun } from './NextRun.tsx'
 
 export interface ServiceReplicasProps {

@@ -1,7 +1,7 @@
 import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { task } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { task } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { TaskTable } from './TaskTable.tsx'
 
 it('shows a task’s full name and ID in a tooltip', async () => {

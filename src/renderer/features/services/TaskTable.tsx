@@ -1,14 +1,14 @@
 // Lists the tasks of a service or node, including the reason for each failure.
 import { useMemo } from 'react'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { useCluster } from '../../api/clusterHooks.ts'
-import { useThrottledMetrics } from '../../api/useMetrics.ts'
-import { EmptyState } from '../../ui/page/EmptyState.tsx'
-import { DataTable } from '../../ui/table/DataTable.tsx'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { useCluster } from '#api/clusterHooks.ts'
+import { useThrottledMetrics } from '#api/useMetrics.ts'
+import { EmptyState } from '#ui/page/EmptyState.tsx'
+import { DataTable } from '#ui/table/DataTable.tsx'
 import { getTaskUrl, taskColumns } from './taskColumns.tsx'
 import { findReplacedTasks } from './taskOrder.ts'
-import { ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
+import { ActionMenuItems } from '#ui/page/ObjectActions.tsx'
 import { useTaskActions } from './useTaskActions.ts'
 
 export interface TaskTableProps {

@@ -1,5 +1,5 @@
-import { isBrowsable } from '../../../shared/storage/classifyMount.ts'
-import { serviceSpecRecord } from '../../api/serviceSpecSchema.ts'
+import { isBrowsable } from '#shared/storage/classifyMount.ts'
+import { serviceSpecRecord } from '#api/serviceSpecSchema.ts'
 
 /**
  * Returns the named volumes and host paths whose files can be shown.

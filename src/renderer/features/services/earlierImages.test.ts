@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
 import { findEarlierImages } from './earlierImages.ts'
-import { parseBuiltImage } from '../../../shared/apps/localImages.ts'
+import { parseBuiltImage } from '#shared/apps/localImages.ts'
 
 const update = (day: number, attributes: Record<string, string>): SwarmEvent => ({
   id: String(day),

@@ -1,7 +1,7 @@
 // Finds the images that a service ran before, based on its recorded update events.
-import { parseBuiltImage } from '../../../shared/apps/localImages.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { SwarmEvent } from '../../../shared/state/cluster.ts'
+import { parseBuiltImage } from '#shared/apps/localImages.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
 
 export interface EarlierImage {
   readonly image: string

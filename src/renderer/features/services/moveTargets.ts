@@ -1,6 +1,6 @@
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
 
 interface MoveContext {
   readonly tasks: readonly Task[]

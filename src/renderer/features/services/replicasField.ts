@@ -1,5 +1,5 @@
-import { replicaCount } from '../../../shared/services/serviceSpec.ts'
-import type { Validated } from '../../ui/form/validation.ts'
+import { replicaCount } from '#shared/services/serviceSpec.ts'
+import type { Validated } from '#ui/form/validation.ts'
 
 /** Validates the replica count. Mantine's NumberInput passes a string if its text is not a valid number. */
 export function parseReplicas(typed: string | number): Validated<number> {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { sampleTask } from '../../../testing/shared/samples.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import { sampleTask } from '#testing/shared/samples.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import { resolveTask } from './resolveTask.ts'
 
 const task = (id: string, overrides: Partial<Task>): Task =>

@@ -1,6 +1,6 @@
 // Finds the task that a URL refers to. The URL contains either a task ID or a slot (the replica number).
 // A URL with a slot keeps working after the task is replaced.
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 
 /**
  * Returns a key that stays the same when a task is replaced. The key is the slot number or, for a global

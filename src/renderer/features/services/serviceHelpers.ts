@@ -1,7 +1,7 @@
 // Display text and default actions for a service.
-import { assertNever } from '../../../shared/errors.ts'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { PublishedPort, Service, ServiceMode } from '../../../shared/model/swarm/service.ts'
+import { assertNever } from '#shared/errors.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { PublishedPort, Service, ServiceMode } from '#shared/model/swarm/service.ts'
 
 /** Returns a one-word name that fits in a table column. */
 export function formatMode(mode: ServiceMode): 'replicas' | 'global' | 'job' {

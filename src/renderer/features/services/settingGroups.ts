@@ -1,15 +1,15 @@
 // Arranges the settings of a service spec into groups for display. ServiceMounts shows the mounts separately.
-import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
-import { getPath, textOf } from '../../../shared/util/json.ts'
-import { isSameValue } from '../../../shared/services/serviceSettings.ts'
-import { settingKinds } from '../../../shared/services/settingKinds.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
+import { getPath, textOf } from '#shared/util/json.ts'
+import { isSameValue } from '#shared/services/serviceSettings.ts'
+import { settingKinds } from '#shared/services/settingKinds.ts'
 import {
   fieldsInSection,
   getSettingRow,
   type SettingSection,
   type SingleField,
-} from '../../../shared/services/settings.ts'
-import { serviceSpecRecord, type ServiceSpecRecord } from '../../api/serviceSpecSchema.ts'
+} from '#shared/services/settings.ts'
+import { serviceSpecRecord, type ServiceSpecRecord } from '#api/serviceSpecSchema.ts'
 
 export interface Setting {
   readonly label: string

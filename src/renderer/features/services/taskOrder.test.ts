@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { task } from '../../../testing/renderer/apiFixtures.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { task } from '#testing/renderer/apiFixtures.ts'
 import { findReplacedTasks, taskRank } from './taskOrder.ts'
-import { explainTaskState } from '../../ui/status/explainTaskState.ts'
+import { explainTaskState } from '#ui/status/explainTaskState.ts'
 
 const at = (minute: number) => `2026-01-01T10:${String(minute).padStart(2, '0')}:00.000Z`
 const attempt = (id: string, slot: number | null, phase: Task['phase'], minute: number, nodeId = 'n1') =>

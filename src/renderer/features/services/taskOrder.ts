@@ -1,6 +1,6 @@
 // Separates current tasks from replaced ones, and sorts them for display.
-import type { ClusterHealth } from '../../../shared/state/cluster.ts'
-import { mayStillRun, type Task, type TaskPhase } from '../../../shared/model/swarm/task.ts'
+import type { ClusterHealth } from '#shared/state/cluster.ts'
+import { mayStillRun, type Task, type TaskPhase } from '#shared/model/swarm/task.ts'
 
 const rank: Readonly<Record<TaskPhase, number>> = {
   pending: 0,

@@ -2,16 +2,16 @@
 // If the container ran out of memory, suggests a higher limit.
 import { useQuery } from '@tanstack/react-query'
 import { z } from 'zod'
-import type { MetricsHistory } from '../../../shared/model/metrics.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import type { PlacementRemedy } from '../../../shared/state/explainPlacement.ts'
-import { MIB } from '../../../shared/util/unitSizes.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
-import { useMetrics, type LiveMetrics } from '../../api/useMetrics.ts'
-import { keys, metricsQuery } from '../../api/queries.ts'
-import { formatBytes, formatList } from '../../ui/format.ts'
+import type { MetricsHistory } from '#shared/model/metrics.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import type { PlacementRemedy } from '#shared/state/explainPlacement.ts'
+import { MIB } from '#shared/util/unitSizes.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useClusterSelect, useConnectionId } from '#api/clusterHooks.ts'
+import { useMetrics, type LiveMetrics } from '#api/useMetrics.ts'
+import { keys, metricsQuery } from '#api/queries.ts'
+import { formatBytes, formatList } from '#ui/format.ts'
 
 const exitedContainer = z.object({
   State: z.object({ OOMKilled: z.boolean().default(false) }),

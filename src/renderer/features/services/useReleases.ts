@@ -1,8 +1,8 @@
 import { useQuery } from '@tanstack/react-query'
-import { isBuiltImage } from '../../../shared/apps/localImages.ts'
-import { listAppReleases, type Release } from '../../../shared/compose/builtImages.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
+import { isBuiltImage } from '#shared/apps/localImages.ts'
+import { listAppReleases, type Release } from '#shared/compose/builtImages.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { useClient } from '#api/ApiProvider.tsx'
 import { revisionsQuery } from '../stackDrafts/initialStackSource.ts'
 
 /** Returns the releases that name the commits of a service's built images. */

@@ -3,13 +3,13 @@ import { TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
 import { useState, type ReactNode } from 'react'
-import type { Operation } from '../../../shared/state/operation.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { scheduleQuery } from '../../api/queries.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { scheduleQuery } from '#api/queries.ts'
 import { localTimeZone, SCHEDULE_DEBOUNCE_MS } from '../ruleTriggers/useTrigger.ts'
 import { formatRunTime } from '../ruleTriggers/ruleLabels.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import { notifyError } from '#ui/notice/notifyError.ts'
 
 interface ScaleBack {
   readonly field: ReactNode

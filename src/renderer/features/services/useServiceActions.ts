@@ -13,11 +13,11 @@ import {
   IconTransfer,
   IconTrash,
 } from '@tabler/icons-react'
-import { hasMovableData, type Service } from '../../../shared/model/swarm/service.ts'
-import { useConnectionId, useOperations, useTasksOfService, useHasServers } from '../../api/clusterHooks.ts'
-import { address } from '../../api/pageUrls.ts'
-import { useStacksBlock } from '../../api/useStackScope.ts'
-import type { ObjectActions } from '../../ui/page/ObjectActions.tsx'
+import { hasMovableData, type Service } from '#shared/model/swarm/service.ts'
+import { useConnectionId, useOperations, useTasksOfService, useHasServers } from '#api/clusterHooks.ts'
+import { address } from '#api/pageUrls.ts'
+import { useStacksBlock } from '#api/useStackScope.ts'
+import type { ObjectActions } from '#ui/page/ObjectActions.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'

@@ -2,9 +2,9 @@
 // appShell/shortcuts.ts lists them for the user.
 import { useCallback } from 'react'
 import { useNavigate } from 'react-router'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { address } from '../../api/pageUrls.ts'
-import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { address } from '#api/pageUrls.ts'
+import { useClusterSelect, useConnectionId } from '#api/clusterHooks.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'

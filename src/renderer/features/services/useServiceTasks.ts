@@ -1,10 +1,10 @@
 // Subscribes to a service's tasks, including stopped ones.
 import { useEffect, useMemo, useState } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { useApi } from '../../api/ApiProvider.tsx'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { keepStreamOpenWhileVisible } from '../../api/keepStreamOpen.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { useApi } from '#api/ApiProvider.tsx'
+import { useClusterSelect } from '#api/clusterHooks.ts'
+import { keepStreamOpenWhileVisible } from '#api/keepStreamOpen.ts'
 import { markDepartedTasksStopped } from './taskOrder.ts'
 
 export interface ServiceTasks {

@@ -1,13 +1,13 @@
 // A node rejects a task if one of the service's networks overlaps with a local network on that node.
 // Docker's error does not name either network, so this hook finds the local network.
 import { useQuery } from '@tanstack/react-query'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { isPoolOverlapError, overlap } from '../../../shared/network/addresses.ts'
-import type { PlacementRemedy } from '../../../shared/state/explainPlacement.ts'
-import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useCluster } from '../../api/clusterHooks.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { isPoolOverlapError, overlap } from '#shared/network/addresses.ts'
+import type { PlacementRemedy } from '#shared/state/explainPlacement.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useCluster } from '#api/clusterHooks.ts'
 
 /**
  * Returns a suggested fix, or undefined if there is no subnet conflict. If the node's networks cannot be read,

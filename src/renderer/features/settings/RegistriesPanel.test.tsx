@@ -1,7 +1,7 @@
 import { screen, within } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import type { RegistryLogin } from '../../../shared/model/containers/registry.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import type { RegistryLogin } from '#shared/model/containers/registry.ts'
+import { accessibilityFindings, renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { RegistriesPanel } from './RegistriesPanel.tsx'
 
 const login = (overrides: Partial<RegistryLogin>): RegistryLogin => ({

@@ -3,7 +3,7 @@ import { Collapse, UnstyledButton } from '@mantine/core'
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useId, useState, type ReactNode } from 'react'
 import classes from './Setup.module.css'
-import typography from '../../ui/typography.module.css'
+import typography from '#ui/typography.module.css'
 
 export interface CollapsiblePanelProps {
   readonly title: string

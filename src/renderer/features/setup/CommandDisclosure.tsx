@@ -2,8 +2,8 @@
 import { UnstyledButton } from '@mantine/core'
 import { IconChevronDown, IconChevronUp } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
-import { CommandLine } from '../../ui/CommandLine.tsx'
-import typography from '../../ui/typography.module.css'
+import { CommandLine } from '#ui/CommandLine.tsx'
+import typography from '#ui/typography.module.css'
 import classes from './Setup.module.css'
 
 export interface CommandDisclosureProps {

@@ -1,9 +1,9 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, expect, it } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { renderSetup } from '../../../testing/renderer/renderSetup.tsx'
-import { checkedSetup, withChoices, draft } from '../../../testing/renderer/setupFixtures.ts'
+import { AppError } from '#shared/errors.ts'
+import { renderSetup } from '#testing/renderer/renderSetup.tsx'
+import { checkedSetup, withChoices, draft } from '#testing/renderer/setupFixtures.ts'
 
 beforeEach(() => localStorage.clear())
 

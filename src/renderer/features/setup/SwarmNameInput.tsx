@@ -1,8 +1,8 @@
 // The input for a new swarm's name. A valid name is saved as the user types.
 import { TextInput } from '@mantine/core'
 import { useState } from 'react'
-import { connectionName } from '../../../shared/model/connection.ts'
-import { useConnections } from '../../api/clusterHooks.ts'
+import { connectionName } from '#shared/model/connection.ts'
+import { useConnections } from '#api/clusterHooks.ts'
 import { useSetup } from './setupContext.ts'
 
 export function SwarmNameInput() {

@@ -1,7 +1,7 @@
 // Builds the title and description of the wizard's "Check and set up" page.
-import type { Operation } from '../../../shared/state/operation.ts'
-import type { Setup } from '../../../shared/model/setup/setup.ts'
-import { formatList, formatPlural } from '../../ui/format.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { Setup } from '#shared/model/setup/setup.ts'
+import { formatList, formatPlural } from '#ui/format.ts'
 import type { UnknownKey } from './check/hostKeys.ts'
 import { getIgnoredProblemKey, countChecked, groupCheckResults } from './check/groupCheckResults.ts'
 import type { SecretPrompt } from './check/credentialPrompts.ts'

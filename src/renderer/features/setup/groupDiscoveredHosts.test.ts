@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { DiscoveredEndpoint } from '../../../shared/model/connection.ts'
+import type { DiscoveredEndpoint } from '#shared/model/connection.ts'
 import { groupDiscoveredHosts } from './groupDiscoveredHosts.ts'
 
 const host = (source: DiscoveredEndpoint['source'], name: string, address: string): DiscoveredEndpoint => ({

@@ -1,5 +1,5 @@
 // Filters the hosts found on this computer and groups them by source.
-import type { DiscoveredEndpoint } from '../../../shared/model/connection.ts'
+import type { DiscoveredEndpoint } from '#shared/model/connection.ts'
 
 export interface HostGroup {
   readonly source: DiscoveredEndpoint['source']

@@ -1,11 +1,11 @@
 // Display names, SSH addresses and duplicate detection for servers.
-import { assertNever } from '../../../shared/errors.ts'
+import { assertNever } from '#shared/errors.ts'
 import {
   machineEndpoint,
   type Setup,
   type SetupMachine,
   type SharedLogin,
-} from '../../../shared/model/setup/setup.ts'
+} from '#shared/model/setup/setup.ts'
 
 /** The host as the user entered it. */
 export function machineHost({ way: route }: SetupMachine): string {

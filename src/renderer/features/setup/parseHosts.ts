@@ -1,6 +1,6 @@
 // Parses a pasted list of servers: addresses separated by line breaks or commas, ssh commands, a table or an
 // Ansible inventory.
-import { parseAddress } from '../../../shared/text/sshAddress.ts'
+import { parseAddress } from '#shared/text/sshAddress.ts'
 import { type InputProblem, Inventory } from './inventory/inventory.ts'
 import { type InputLine, isIniSyntax, readIniInventory } from './inventory/readIniInventory.ts'
 import { isYamlSyntax, readYamlInventory } from './inventory/readYamlInventory.ts'

@@ -1,5 +1,5 @@
 // Reads a server list that was pasted from a spreadsheet or a CSV file.
-import { parseTarget } from '../../../shared/text/sshAddress.ts'
+import { parseTarget } from '#shared/text/sshAddress.ts'
 import type { InputProblem } from './inventory/inventory.ts'
 import type { ParsedHosts } from './parseHosts.ts'
 import type { ParsedHost } from './inventory/toSshLogin.ts'

@@ -1,8 +1,8 @@
 // Resolves each server's role and describes the resulting fault tolerance.
-import { majority } from '../../../shared/swarm/majority.ts'
-import type { MachinePlan, Setup, SetupChoices } from '../../../shared/model/setup/setup.ts'
-import { formatPlural } from '../../ui/format.ts'
-import type { Status } from '../../ui/status/status.ts'
+import { majority } from '#shared/swarm/majority.ts'
+import type { MachinePlan, Setup, SetupChoices } from '#shared/model/setup/setup.ts'
+import { formatPlural } from '#ui/format.ts'
+import type { Status } from '#ui/status/status.ts'
 
 /** Returns a server's role and advertise address, including a choice that is not saved yet. */
 export function planOf({ choices, recommendation, roles }: Setup, id: string): MachinePlan {

@@ -1,6 +1,6 @@
 import { createContext, useContext } from 'react'
-import { AppError } from '../../../shared/errors.ts'
-import type { Setup } from '../../../shared/model/setup/setup.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Setup } from '#shared/model/setup/setup.ts'
 import type { ChoicesUpdate } from './setupStore.ts'
 
 export interface SetupContextValue {

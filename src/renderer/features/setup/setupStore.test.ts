@@ -1,10 +1,10 @@
 import { describe, expect, it, vi } from 'vitest'
-import type { Client } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { Setup } from '../../../shared/model/setup/setup.ts'
-import { liveValue } from '../../api/liveValue.ts'
-import type { TransportStatus } from '../../api/transportStatus.ts'
-import { withChoices, draft, machine } from '../../../testing/renderer/setupFixtures.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Setup } from '#shared/model/setup/setup.ts'
+import { liveValue } from '#api/liveValue.ts'
+import type { TransportStatus } from '#api/transportStatus.ts'
+import { withChoices, draft, machine } from '#testing/renderer/setupFixtures.ts'
 import { createSetupStore, type ChoicesPatch } from './setupStore.ts'
 
 function createFixture(first: Setup = draft()) {

@@ -1,12 +1,12 @@
 // The state of the setup wizard. The user's changes are shown immediately and saved in the background.
 // Changes made while a save is in progress are combined into one request, so typing does not build up a queue.
-import type { Client } from '../../../shared/contract/index.ts'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type { Setup, SetupChoices } from '../../../shared/model/setup/setup.ts'
-import { errorData, keepStreamOpen } from '../../api/keepStreamOpen.ts'
-import { liveValue, type LiveValue } from '../../api/liveValue.ts'
-import type { TransportStatus } from '../../api/transportStatus.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Setup, SetupChoices } from '#shared/model/setup/setup.ts'
+import { errorData, keepStreamOpen } from '#api/keepStreamOpen.ts'
+import { liveValue, type LiveValue } from '#api/liveValue.ts'
+import type { TransportStatus } from '#api/transportStatus.ts'
 
 export type ChoicesPatch = Partial<SetupChoices>
 export type ChoicesUpdate = ChoicesPatch | ((setup: Setup) => ChoicesPatch)

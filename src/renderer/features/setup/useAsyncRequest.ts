@@ -1,7 +1,7 @@
 // Tracks whether a request is in progress and whether it failed. An error is kept until the next attempt.
 import { useCallback, useState } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import { errorData } from '../../api/keepStreamOpen.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
 
 export interface AsyncRequest {
   readonly busy: boolean

@@ -1,8 +1,8 @@
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Setup } from '../../../shared/model/setup/setup.ts'
-import { noObjects, type ClusterObjects } from '../../api/applyClusterChanges.ts'
-import { useLiveCluster, useLiveValue } from '../../api/clusterHooks.ts'
-import { liveValue, type LiveValue } from '../../api/liveValue.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Setup } from '#shared/model/setup/setup.ts'
+import { noObjects, type ClusterObjects } from '#api/applyClusterChanges.ts'
+import { useLiveCluster, useLiveValue } from '#api/clusterHooks.ts'
+import { liveValue, type LiveValue } from '#api/liveValue.ts'
 
 const emptyCluster = liveValue(noObjects)
 

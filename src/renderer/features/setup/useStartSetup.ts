@@ -1,9 +1,9 @@
 // Creates a setup and opens the wizard.
 import { useCallback, useState } from 'react'
 import { useNavigate } from 'react-router'
-import { address } from '../../api/pageUrls.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import { address } from '#api/pageUrls.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { notifyError } from '#ui/notice/notifyError.ts'
 import { saveHostInput } from './hostInputStorage.ts'
 
 export interface StartSetup {

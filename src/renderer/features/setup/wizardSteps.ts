@@ -1,4 +1,4 @@
-import type { Setup } from '../../../shared/model/setup/setup.ts'
+import type { Setup } from '#shared/model/setup/setup.ts'
 
 export type SetupStepId = 'machines' | 'check'
 

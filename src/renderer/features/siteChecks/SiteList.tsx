@@ -1,9 +1,9 @@
 // Shows monitored URLs as links, each with its status and response time.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
-import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
-import type { Fact } from '../../ui/page/SummaryBar.tsx'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import type { MonitoredSite } from '#shared/model/apps/site.ts'
+import type { Fact } from '#ui/page/SummaryBar.tsx'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
 import { SiteLink } from './SiteLink.tsx'
 import classes from './Sites.module.css'
 

@@ -1,10 +1,10 @@
 import { useQuery } from '@tanstack/react-query'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
-import { mayHaveSites } from '../../../shared/network/siteCheckUrls.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/clusterHooks.ts'
-import { sitesQuery } from '../../api/queries.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { MonitoredSite } from '#shared/model/apps/site.ts'
+import { mayHaveSites } from '#shared/network/siteCheckUrls.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import { sitesQuery } from '#api/queries.ts'
 
 const useSitesQuery = (services: readonly Service[]) =>
   useQuery({ ...sitesQuery(useClient(), useConnectionId()), enabled: services.some(mayHaveSites) })

@@ -1,7 +1,7 @@
-import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
-import { CertificateFields } from '../../ui/form/CertificateFields.tsx'
-import { useFormState } from '../../ui/form/useFormState.ts'
-import { useSecretMask } from '../../ui/form/useSecretMask.ts'
+import { openDialog, type DialogControl } from '#ui/dialog/openDialog.tsx'
+import { CertificateFields } from '#ui/form/CertificateFields.tsx'
+import { useFormState } from '#ui/form/useFormState.ts'
+import { useSecretMask } from '#ui/form/useSecretMask.ts'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 
 export const openAddCertificate = (connectionId: string): void =>

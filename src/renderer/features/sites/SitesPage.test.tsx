@@ -1,10 +1,10 @@
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
-import { DAY_MS } from '../../../shared/util/unitSizes.ts'
-import { accessibilityFindings } from '../../../testing/renderer/renderCluster.tsx'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import type { MonitoredSite } from '#shared/model/apps/site.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
+import { accessibilityFindings } from '#testing/renderer/renderCluster.tsx'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { SitesPage } from './SitesPage.tsx'
 
 const site = (host: string, overrides: Partial<MonitoredSite> = {}): MonitoredSite => ({

@@ -1,9 +1,9 @@
 // Draws one bar for each day. The part of a day that nobody watched stays gray.
 import { useState } from 'react'
-import { UPTIME_DAYS, type SiteUptime } from '../../../shared/model/apps/site.ts'
-import { DAY_MS } from '../../../shared/util/unitSizes.ts'
-import { formatSeconds } from '../../ui/format.ts'
-import { useNowSelector } from '../../ui/useNow.ts'
+import { UPTIME_DAYS, type SiteUptime } from '#shared/model/apps/site.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
+import { formatSeconds } from '#ui/format.ts'
+import { useNowSelector } from '#ui/useNow.ts'
 import classes from './SitesPage.module.css'
 
 const [STEP_PX, HEIGHT_PX, MIN_OUTAGE_PX] = [3, 16, 5]

@@ -1,8 +1,8 @@
 // Tells the owner of a new node where to find its Compose projects.
 import { Link } from 'react-router'
-import { address } from '../../api/pageUrls.ts'
-import { useNodeProjects } from '../../api/useNodeProjects.ts'
-import { formatPlural } from '../../ui/format.ts'
+import { address } from '#api/pageUrls.ts'
+import { useNodeProjects } from '#api/useNodeProjects.ts'
+import { formatPlural } from '#ui/format.ts'
 
 export function ProjectsHint({ connectionId }: { readonly connectionId: string }) {
   const { length } = useNodeProjects(connectionId)

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { source } from '../../../testing/stacks/stackFixtures.ts'
+import { source } from '#testing/stacks/stackFixtures.ts'
 import { newDraftWithVolume, sourceWithVolume } from './addVolumeToDraft.ts'
 
 const share = (name: string, password: string) => ({

@@ -1,6 +1,6 @@
 // The values of the address fields, and the options for a plan that they stand for.
-import { domainOptions, type DomainOptions } from '../../../shared/compose/projectDomains.ts'
-import { validate, type Validated } from '../../ui/form/validation.ts'
+import { domainOptions, type DomainOptions } from '#shared/compose/projectDomains.ts'
+import { validate, type Validated } from '#ui/form/validation.ts'
 import { checkLogin, toAddress, type AddressValues } from '../addresses/addressValues.ts'
 
 export interface DomainRow extends AddressValues {

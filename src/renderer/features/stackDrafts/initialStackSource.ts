@@ -1,8 +1,8 @@
 // Loads the files that the editor starts with: the last deployed files, or an export of the running services.
 import { queryOptions } from '@tanstack/react-query'
-import type { Client } from '../../../shared/contract/index.ts'
-import type { StackRevision, StackSource } from '../../../shared/model/swarm/stack.ts'
-import { keys } from '../../api/queries.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { StackRevision, StackSource } from '#shared/model/swarm/stack.ts'
+import { keys } from '#api/queries.ts'
 
 export interface StartingSource {
   readonly source: StackSource

@@ -1,8 +1,8 @@
 // Adds a volume declaration or mount to a Compose file, and leaves all other text unchanged.
 import { isMap } from 'yaml'
-import { editYamlAt } from '../../../shared/yaml/editYamlAt.ts'
-import { mapIn, seqIn, valueOf } from '../../../shared/yaml/yamlNodes.ts'
-import { toScalarText, UnsafeEdit } from '../../../shared/yaml/yamlTextEditor.ts'
+import { editYamlAt } from '#shared/yaml/editYamlAt.ts'
+import { mapIn, seqIn, valueOf } from '#shared/yaml/yamlNodes.ts'
+import { toScalarText, UnsafeEdit } from '#shared/yaml/yamlTextEditor.ts'
 
 /**
  * Adds a top-level volume declaration, replacing any with the same name. Returns null if that is not safe.

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { source } from '../../../testing/stacks/stackFixtures.ts'
+import { source } from '#testing/stacks/stackFixtures.ts'
 import { isBuildFile } from './isBuildFile.ts'
 
 it.each([

@@ -1,5 +1,5 @@
-import { PROJECT_KEY, readProjectRecord } from '../../../shared/compose/projectRecord.ts'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import { PROJECT_KEY, readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import { findSourceFile } from '../codeEditor/sourceEdits.ts'
 
 const trimPath = (path: string): string => path.replaceAll(/^\.(?:\/|$)|\/$/g, '')

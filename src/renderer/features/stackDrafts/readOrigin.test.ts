@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import type { Client } from '../../../shared/contract/index.ts'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
-import { source } from '../../../testing/stacks/stackFixtures.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { source } from '#testing/stacks/stackFixtures.ts'
 import { readOrigin } from './readOrigin.ts'
 
 it('reads a project with the files, profiles and variables of its last deploy', async () => {

@@ -1,14 +1,9 @@
 // Reads the current files from a stack's folder or branch, because a revision's files may be outdated.
-import { getProjectFolder, readProjectRecord } from '../../../shared/compose/projectRecord.ts'
-import type { Client } from '../../../shared/contract/index.ts'
-import { AppError } from '../../../shared/errors.ts'
-import type {
-  AdaptChoices,
-  MergeChoices,
-  MergeConflict,
-  StackSource,
-} from '../../../shared/model/swarm/stack.ts'
-import { errorData } from '../../api/keepStreamOpen.ts'
+import { getProjectFolder, readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AdaptChoices, MergeChoices, MergeConflict, StackSource } from '#shared/model/swarm/stack.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
 import { withFiles } from '../codeEditor/sourceEdits.ts'
 import type { StackDraft } from './stackDraft.ts'
 import { getOriginalSource, translateDraft } from './translateDraft.ts'

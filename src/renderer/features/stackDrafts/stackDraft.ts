@@ -1,16 +1,11 @@
 // The draft of a stack's files. An existing stack has a draft only while its files have changes.
-import type { ConvertedCommand } from '../../../shared/compose/convertCommand.ts'
-import type {
-  Adaptation,
-  AdaptChoices,
-  ComposeProblem,
-  StackSource,
-} from '../../../shared/model/swarm/stack.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
-import type { Draft, DraftKey } from '../../api/draftStore.ts'
+import type { ConvertedCommand } from '#shared/compose/convertCommand.ts'
+import type { Adaptation, AdaptChoices, ComposeProblem, StackSource } from '#shared/model/swarm/stack.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import type { Draft, DraftKey } from '#api/draftStore.ts'
 import { replaceDraft } from '../drafts/replaceDraft.tsx'
 import type { DomainValues } from './domainValues.ts'
-import type { RunningProject } from '../../../shared/model/swarm/runningProject.ts'
+import type { RunningProject } from '#shared/model/swarm/runningProject.ts'
 
 /** How a draft's files were translated from a Compose project. */
 export interface Translation {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { Client } from '../../../shared/contract/index.ts'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import { withFiles } from '../codeEditor/sourceEdits.ts'
 import { isTranslationStale, translateDraft } from './translateDraft.ts'
 

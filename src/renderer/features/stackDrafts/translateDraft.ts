@@ -1,8 +1,8 @@
 // Translates a draft's Compose project into stack files. The draft keeps the user's files, so that it can be
 // translated again with other choices.
-import { readProjectRecord } from '../../../shared/compose/projectRecord.ts'
-import type { Client } from '../../../shared/contract/index.ts'
-import { stackName, type StackSource } from '../../../shared/model/swarm/stack.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { stackName, type StackSource } from '#shared/model/swarm/stack.ts'
 import { findSourceFile, withFiles } from '../codeEditor/sourceEdits.ts'
 import type { StackDraft, Translation } from './stackDraft.ts'
 

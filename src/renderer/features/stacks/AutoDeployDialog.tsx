@@ -1,9 +1,9 @@
 // Opens if the always-on host cannot take a stack's auto-deploy rule, so that the user can choose this computer.
 import { useMutation } from '@tanstack/react-query'
-import type { AutomationDraft } from '../../../shared/state/automation.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { ConfirmForm } from '../../ui/dialog/ConfirmForm.tsx'
+import type { AutomationDraft } from '#shared/state/automation.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { ConfirmForm } from '#ui/dialog/ConfirmForm.tsx'
 import { useRulePlacement } from '../ruleTriggers/useRulePlacement.tsx'
 
 interface AutoDeployDialogProps {

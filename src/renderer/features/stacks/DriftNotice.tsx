@@ -2,11 +2,11 @@
 // deploy plan that reverts those changes.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
-import { address } from '../../api/pageUrls.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { keys } from '../../api/queries.ts'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import { address } from '#api/pageUrls.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useClusterSelect } from '#api/clusterHooks.ts'
+import { keys } from '#api/queries.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
 import { nameInFile } from './plan/planLabels.ts'
 import classes from './StackPage.module.css'
 

@@ -1,6 +1,6 @@
 import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { RemoveWithVolumesDialog } from './RemoveWithVolumesDialog.tsx'
 
 const noop = (): void => {}

@@ -1,10 +1,10 @@
 // Lets the user provide files in one of four ways: as pasted text, as an upload, from a folder on the
 // computer that runs Swarmdeck, or from a Git repository.
 import { FileButton, Button, SegmentedControl, Textarea } from '@mantine/core'
-import { GitFields } from '../../ui/form/GitFields.tsx'
-import { PathInput } from '../../ui/form/PathInput.tsx'
+import { GitFields } from '#ui/form/GitFields.tsx'
+import { PathInput } from '#ui/form/PathInput.tsx'
 import { selectionFromFiles, readFiles, type ChosenFile } from './editor/readFiles.ts'
-import type { StackFile } from '../../../shared/model/swarm/stack.ts'
+import type { StackFile } from '#shared/model/swarm/stack.ts'
 import classes from './SourceFields.module.css'
 
 export type SourceKind = 'text' | 'files' | 'folder' | 'git'

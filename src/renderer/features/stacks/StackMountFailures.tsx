@@ -1,8 +1,8 @@
 // Shows the volumes that a stack's services could not mount. To avoid needless requests, the list is fetched
 // only while a service reports a problem. It is fetched again when the problem changes.
 import { useQuery } from '@tanstack/react-query'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { useClient } from '#api/ApiProvider.tsx'
 import { FailedMounts } from '../storage/FailedMounts.tsx'
 import classes from './StackPage.module.css'
 

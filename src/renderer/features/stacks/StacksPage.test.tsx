@@ -2,13 +2,13 @@
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { operation } from '../../../testing/renderer/clusterFixtures.ts'
-import { fakeDrafts } from '../../../testing/renderer/fakeDrafts.ts'
+import { service } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
+import { operation } from '#testing/renderer/clusterFixtures.ts'
+import { fakeDrafts } from '#testing/renderer/fakeDrafts.ts'
 import { stackDraftKey } from '../stackDrafts/stackDraft.ts'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
-import { source } from '../../../testing/stacks/stackFixtures.ts'
+import { source } from '#testing/stacks/stackFixtures.ts'
 import { StacksPage } from './StacksPage.tsx'
 
 it('lists drafts and removed stacks, with links to view the history and deploy again', async () => {

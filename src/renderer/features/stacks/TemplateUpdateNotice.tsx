@@ -1,10 +1,10 @@
 // Shown when a stack's template has a newer version. Links to the upgrade plan.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
-import { address } from '../../api/pageUrls.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { keys } from '../../api/queries.ts'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import { address } from '#api/pageUrls.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { keys } from '#api/queries.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
 import classes from './StackPage.module.css'
 
 export interface NewTemplateNoticeProps {

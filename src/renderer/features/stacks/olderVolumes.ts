@@ -1,5 +1,5 @@
-import type { NodeVolume } from '../../../shared/model/data/volume.ts'
-import { COMPOSE_PROJECT_LABEL } from '../../../shared/util/dockerLabels.ts'
+import type { NodeVolume } from '#shared/model/data/volume.ts'
+import { COMPOSE_PROJECT_LABEL } from '#shared/util/dockerLabels.ts'
 
 /** A volume's creation time has whole seconds, and comes from its node's clock. */
 const CLOCK_TOLERANCE_MS = 2000

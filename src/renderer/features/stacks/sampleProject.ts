@@ -1,5 +1,5 @@
 // The demo's sample Compose project. It exists only in memory, so a new version needs no editor or Git.
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 
 export const SAMPLE_STACK = 'guestbook'
 

@@ -1,6 +1,6 @@
 // Assigns a number to a set of stack files, for use as a cache key. The file contents cannot be the key,
 // because they may contain passwords.
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 
 const keys = new WeakMap<StackSource, number>()
 let lastKey = 0

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { sampleNetwork, sampleService } from '../../../testing/shared/samples.ts'
-import { service } from '../../../testing/renderer/apiFixtures.ts'
+import { sampleNetwork, sampleService } from '#testing/shared/samples.ts'
+import { service } from '#testing/renderer/apiFixtures.ts'
 import { stackRows, toStackRow } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 

@@ -1,10 +1,10 @@
 // Groups services and networks into stacks by the label com.docker.stack.namespace.
-import { byName } from '../../../shared/text/naturalSort.ts'
-import type { Network } from '../../../shared/model/swarm/network.ts'
-import type { HealthReason } from '../../../shared/state/cluster.ts'
-import { runsToCompletion, type Service } from '../../../shared/model/swarm/service.ts'
-import { findDeployProblem } from '../../../shared/state/deployProblem.ts'
-import { stackTotals, type StackTotals } from '../../../shared/swarm/stackTotals.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
+import type { HealthReason } from '#shared/state/cluster.ts'
+import { runsToCompletion, type Service } from '#shared/model/swarm/service.ts'
+import { findDeployProblem } from '#shared/state/deployProblem.ts'
+import { stackTotals, type StackTotals } from '#shared/swarm/stackTotals.ts'
 
 export interface StackRow extends StackTotals {
   readonly name: string

@@ -1,5 +1,5 @@
 // The status of a stack is the worst status among its services.
-import { healthStatus, type LabeledStatus } from '../../ui/status/status.ts'
+import { healthStatus, type LabeledStatus } from '#ui/status/status.ts'
 import type { StackRow } from './stackRows.ts'
 
 export function stackStatus({ health, isDown, running, services, deployProblem }: StackRow): LabeledStatus {

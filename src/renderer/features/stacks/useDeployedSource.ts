@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { useClient } from '#api/ApiProvider.tsx'
 import { revisionQuery, revisionsQuery } from '../stackDrafts/initialStackSource.ts'
 
 /** The files of the newest revision. Undefined while loading, or if they are not available. */

@@ -1,9 +1,9 @@
 // Keeps a stack's page current when any installation deploys or edits the stack.
 import { useQueryClient } from '@tanstack/react-query'
 import { useEffect } from 'react'
-import { useApi } from '../../api/ApiProvider.tsx'
-import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
-import { keys } from '../../api/queries.ts'
+import { useApi } from '#api/ApiProvider.tsx'
+import { keepStreamOpen } from '#api/keepStreamOpen.ts'
+import { keys } from '#api/queries.ts'
 import { revisionsQuery } from '../stackDrafts/initialStackSource.ts'
 
 /** Updates `revisionsQuery`, and invalidates the queries under `keys.stack`. Call it once per page. */

@@ -1,12 +1,12 @@
 // Finds the one address to show for a stack, an app or a service.
-import { nonDatabasePorts } from '../../../shared/databases/databasePorts.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { findProxyOf } from '../../../shared/network/findProxyOf.ts'
-import { isTraefik } from '../../../shared/network/proxyService.ts'
-import { publishedPortUrl } from '../../../shared/network/publishedPortUrl.ts'
-import { findSiteTargets, mayHaveSites } from '../../../shared/network/siteCheckUrls.ts'
-import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
-import { sortMainFirst } from '../../ui/logo/logos.ts'
+import { nonDatabasePorts } from '#shared/databases/databasePorts.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { findProxyOf } from '#shared/network/findProxyOf.ts'
+import { isTraefik } from '#shared/network/proxyService.ts'
+import { publishedPortUrl } from '#shared/network/publishedPortUrl.ts'
+import { findSiteTargets, mayHaveSites } from '#shared/network/siteCheckUrls.ts'
+import type { ClusterObjects } from '#api/applyClusterChanges.ts'
+import { sortMainFirst } from '#ui/logo/logos.ts'
 
 export interface WorkloadAddress {
   readonly text: string

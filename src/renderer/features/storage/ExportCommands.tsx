@@ -1,9 +1,9 @@
 import { Button } from '@mantine/core'
 import { useState } from 'react'
-import { buildExportCommands, DEFAULT_EXPORT_PATH } from '../../../shared/storage/exportCommands.ts'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { CommandLine } from '../../ui/CommandLine.tsx'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+import { buildExportCommands, DEFAULT_EXPORT_PATH } from '#shared/storage/exportCommands.ts'
+import { useClusterSelect } from '#api/clusterHooks.ts'
+import { CommandLine } from '#ui/CommandLine.tsx'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 import classes from './Storage.module.css'
 
 interface ExportCommandsProps {

@@ -1,8 +1,8 @@
 // Reminds the user that an NFS export must list a node that is being added.
 import { Text } from '@mantine/core'
-import { splitLocation } from '../../../shared/storage/shareLocation.ts'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { formatList } from '../../ui/format.ts'
+import { splitLocation } from '#shared/storage/shareLocation.ts'
+import { useClusterSelect } from '#api/clusterHooks.ts'
+import { formatList } from '#ui/format.ts'
 
 export function ExportReminder() {
   const servers = useClusterSelect(({ services }) => {

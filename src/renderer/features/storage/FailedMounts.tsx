@@ -1,10 +1,10 @@
 // Lists failed mounts with an explanation and Docker's original error.
 import { Link } from 'react-router'
-import type { VolumeFailure } from '../../../shared/model/data/volume.ts'
-import { address } from '../../api/pageUrls.ts'
-import { Panel } from '../../ui/page/Panel.tsx'
-import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import type { VolumeFailure } from '#shared/model/data/volume.ts'
+import { address } from '#api/pageUrls.ts'
+import { Panel } from '#ui/page/Panel.tsx'
+import { RelativeTime } from '#ui/RelativeTime.tsx'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
 import classes from './Storage.module.css'
 
 export interface FailedMountsProps {

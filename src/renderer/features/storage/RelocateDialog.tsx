@@ -1,13 +1,13 @@
 // Points NFS or CIFS volumes at a new server or path.
 import { Checkbox, TextInput } from '@mantine/core'
 import { useState } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { splitLocation, withServer } from '../../../shared/storage/shareLocation.ts'
-import { maskOptionValue } from '../../../shared/storage/volumeOptions.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { splitLocation, withServer } from '#shared/storage/shareLocation.ts'
+import { maskOptionValue } from '#shared/storage/volumeOptions.ts'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 import classes from './Storage.module.css'
-import { shareMove, type ShareMove } from '../../../shared/model/data/networkShare.ts'
+import { shareMove, type ShareMove } from '#shared/model/data/networkShare.ts'
 
 interface RelocateDialogProps extends Omit<ActionDialogProps, 'actions'> {
   readonly action: Extract<ActionInput, { kind: 'volume.relocate' }>

@@ -1,12 +1,12 @@
 // Shows the result of testing a network share on each node. Failures are shown with an explanation and
 // Docker's original error.
-import type { MountOutcome, ShareTest, ShareTestLine } from '../../../shared/model/data/networkShare.ts'
-import { Dash } from '../../ui/Dash.tsx'
-import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import { formatBytes } from '../../ui/format.ts'
-import { SimpleTable } from '../../ui/table/SimpleTable.tsx'
-import type { LabeledStatus } from '../../ui/status/status.ts'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+import type { MountOutcome, ShareTest, ShareTestLine } from '#shared/model/data/networkShare.ts'
+import { Dash } from '#ui/Dash.tsx'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
+import { formatBytes } from '#ui/format.ts'
+import { SimpleTable } from '#ui/table/SimpleTable.tsx'
+import type { LabeledStatus } from '#ui/status/status.ts'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 import classes from './Storage.module.css'
 
 export interface ShareTestTableProps {

@@ -1,9 +1,9 @@
 // Selects the node that stores a stack's volumes, and shows each node's free disk space.
 import { Select, type SelectProps } from '@mantine/core'
-import type { TemplateEntry } from '../../../shared/model/apps/template.ts'
-import type { StorageNode } from '../../../shared/model/swarm/stack.ts'
-import { useCluster } from '../../api/clusterHooks.ts'
-import { formatBytes } from '../../ui/format.ts'
+import type { TemplateEntry } from '#shared/model/apps/template.ts'
+import type { StorageNode } from '#shared/model/swarm/stack.ts'
+import { useCluster } from '#api/clusterHooks.ts'
+import { formatBytes } from '#ui/format.ts'
 import { findDataNodes } from './findDataNodes.ts'
 import { useFreeDiskSpace } from '../metrics/useFreeDiskSpace.ts'
 

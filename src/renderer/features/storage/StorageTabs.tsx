@@ -1,7 +1,7 @@
 import { NavLink } from 'react-router'
-import { address } from '../../api/pageUrls.ts'
-import { useConnectionId } from '../../api/clusterHooks.ts'
-import classes from '../../ui/page/PageTabs.module.css'
+import { address } from '#api/pageUrls.ts'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import classes from '#ui/page/PageTabs.module.css'
 
 export function StorageTabs() {
   const connectionId = useConnectionId()

@@ -1,6 +1,6 @@
-import type { Volume } from '../../../shared/model/data/volume.ts'
-import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
-import { address } from '../../api/pageUrls.ts'
+import type { Volume } from '#shared/model/data/volume.ts'
+import { useClusterSelect, useConnectionId } from '#api/clusterHooks.ts'
+import { address } from '#api/pageUrls.ts'
 import { MountFiles } from '../files/MountFiles.tsx'
 import { findVolumeNodes } from '../files/mountNodes.ts'
 

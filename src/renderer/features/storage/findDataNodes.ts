@@ -1,4 +1,4 @@
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 
 interface Candidates {
   readonly nodes: readonly SwarmNode[]

@@ -1,6 +1,6 @@
 // State and validation for the form that describes an NFS or CIFS share.
-import { share as shareSchema, sharePassword, type Share } from '../../../shared/model/data/networkShare.ts'
-import { parseShareAddress } from '../../../shared/storage/parseShareAddress.ts'
+import { share as shareSchema, sharePassword, type Share } from '#shared/model/data/networkShare.ts'
+import { parseShareAddress } from '#shared/storage/parseShareAddress.ts'
 
 export interface ShareForm {
   readonly kind: 'nfs' | 'cifs' | 'local'

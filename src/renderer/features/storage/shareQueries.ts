@@ -1,5 +1,5 @@
 import { queryOptions } from '@tanstack/react-query'
-import type { Client } from '../../../shared/contract/index.ts'
+import type { Client } from '#shared/contract/index.ts'
 
 export const shareKeys = { profiles: ['share-profiles'] as const }
 

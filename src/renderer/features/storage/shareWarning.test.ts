@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { MountOutcome, Share, ShareTest } from '../../../shared/model/data/networkShare.ts'
+import type { MountOutcome, Share, ShareTest } from '#shared/model/data/networkShare.ts'
 import { getShareWarning } from './shareWarning.ts'
 
 const share: Share = {

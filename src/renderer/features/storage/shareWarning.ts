@@ -1,5 +1,5 @@
 // The warning shown before an untested or failing share is saved or used.
-import type { MountOutcome, Share } from '../../../shared/model/data/networkShare.ts'
+import type { MountOutcome, Share } from '#shared/model/data/networkShare.ts'
 import type { ShareTestRun } from './useShareTest.ts'
 
 export const untestedWarning = 'Not tested on the nodes yet'

@@ -1,9 +1,9 @@
 // Creates a volume's folder in a share, because Docker cannot mount a missing folder.
-import { AppError } from '../../../shared/errors.ts'
-import type { Share, ShareTest } from '../../../shared/model/data/networkShare.ts'
-import { joinFolder } from '../../../shared/storage/shareFolder.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Share, ShareTest } from '#shared/model/data/networkShare.ts'
+import { joinFolder } from '#shared/storage/shareFolder.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useClusterSelect, useConnectionId } from '#api/clusterHooks.ts'
 
 export type CreateFolder = (folder: string, signal: AbortSignal) => Promise<void>
 

@@ -1,9 +1,9 @@
 // Tests a network share and streams the test's progress. Leaving the page stops the test.
 import { useCallback, useEffect, useRef, useState } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import type { Share, ShareTest } from '../../../shared/model/data/networkShare.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/keepStreamOpen.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { Share, ShareTest } from '#shared/model/data/networkShare.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
 
 export interface ShareTestRun {
   readonly testedShare: Share | null

@@ -7,19 +7,19 @@ import {
   IconStack2,
   IconTrash,
 } from '@tabler/icons-react'
-import { getVolumeOptions, listCopies, type Volume } from '../../../shared/model/data/volume.ts'
-import { ClusterContext, useClusterStore, useConnectionId } from '../../api/clusterHooks.ts'
-import { address } from '../../api/pageUrls.ts'
-import { useStacksBlock } from '../../api/useStackScope.ts'
-import type { ObjectActions } from '../../ui/page/ObjectActions.tsx'
-import { openDialog } from '../../ui/dialog/openDialog.tsx'
+import { getVolumeOptions, listCopies, type Volume } from '#shared/model/data/volume.ts'
+import { ClusterContext, useClusterStore, useConnectionId } from '#api/clusterHooks.ts'
+import { address } from '#api/pageUrls.ts'
+import { useStacksBlock } from '#api/useStackScope.ts'
+import type { ObjectActions } from '#ui/page/ObjectActions.tsx'
+import { openDialog } from '#ui/dialog/openDialog.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { sourcesOf } from '../../../shared/storage/backup.ts'
+import { sourcesOf } from '#shared/storage/backup.ts'
 import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { MigrateVolumeDialog } from './MigrateVolumeDialog.tsx'
 import { useAddToStack } from './useAddToStack.tsx'
-import { toShareMove } from '../../../shared/storage/shareLocation.ts'
+import { toShareMove } from '#shared/storage/shareLocation.ts'
 
 /** @param isComplete whether every node has been read, so that `volume.on` is complete */
 export function useVolumeActions(volume: Volume, isComplete: boolean): ObjectActions {

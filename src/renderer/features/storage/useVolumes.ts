@@ -1,7 +1,7 @@
 import { useCallback } from 'react'
-import type { Client } from '../../../shared/contract/index.ts'
-import type { VolumeInventory } from '../../../shared/model/data/volume.ts'
-import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { VolumeInventory } from '#shared/model/data/volume.ts'
+import { useNodeScan, type NodeScan } from '#api/useNodeScan.ts'
 
 /**
  * Loads the cluster's volumes and refreshes them every 30 seconds.

@@ -1,15 +1,15 @@
 // Status and labels for volumes.
-import { isNearlyFull } from '../../../shared/model/data/networkShare.ts'
+import { isNearlyFull } from '#shared/model/data/networkShare.ts'
 import {
   getVolumeOptions,
   type NodeVolume,
   type Volume,
   type VolumeInventory,
-} from '../../../shared/model/data/volume.ts'
-import { mountOption, shareAddress } from '../../../shared/storage/shareOptions.ts'
-import { formatBytes, formatList } from '../../ui/format.ts'
-import type { LabeledStatus } from '../../ui/status/status.ts'
-import { capitalize } from '../../../shared/text/strings.ts'
+} from '#shared/model/data/volume.ts'
+import { mountOption, shareAddress } from '#shared/storage/shareOptions.ts'
+import { formatBytes, formatList } from '#ui/format.ts'
+import type { LabeledStatus } from '#ui/status/status.ts'
+import { capitalize } from '#shared/text/strings.ts'
 
 /** `partial` means that the scan has ended, but a node could not be read. */
 export type ScanState = 'loading' | 'partial' | 'complete'

@@ -1,8 +1,8 @@
 import { act, screen } from '@testing-library/react'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { AppError } from '../../../shared/errors.ts'
-import { node } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { AppError } from '#shared/errors.ts'
+import { node } from '#testing/renderer/apiFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
 import { ProcessesPane } from './ProcessesPane.tsx'
 import { useProcesses } from './useProcesses.ts'
 

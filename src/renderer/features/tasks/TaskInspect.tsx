@@ -2,11 +2,11 @@
 import { SegmentedControl } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { keys } from '../../api/queries.ts'
-import { RawJsonView } from '../../ui/RawJsonView.tsx'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { keys } from '#api/queries.ts'
+import { RawJsonView } from '#ui/RawJsonView.tsx'
 import classes from './Tasks.module.css'
 
 export interface TaskInspectProps {

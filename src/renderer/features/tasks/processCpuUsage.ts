@@ -1,6 +1,6 @@
 // Estimates the current CPU usage of each process by comparing two readings, because `ps` reports only total
 // CPU time, in whole seconds. Uses the process's lifetime average until the readings are far enough apart.
-import type { ContainerProcess } from '../../../shared/model/containers/process.ts'
+import type { ContainerProcess } from '#shared/model/containers/process.ts'
 
 export interface ProcessReading {
   /** Unix time in milliseconds. */

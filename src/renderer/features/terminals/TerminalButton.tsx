@@ -1,15 +1,10 @@
 // Buttons that open a terminal for a task, service or node.
 import { ActionIcon, Button, Menu, Tooltip } from '@mantine/core'
 import { IconTerminal2 } from '@tabler/icons-react'
-import { byName } from '../../../shared/text/naturalSort.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import {
-  useClusterSelect,
-  useConnectionId,
-  useTasksOfService,
-  useHasServers,
-} from '../../api/clusterHooks.ts'
-import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { useClusterSelect, useConnectionId, useTasksOfService, useHasServers } from '#api/clusterHooks.ts'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useOpenTerminal } from './useTerminals.ts'
 

@@ -9,15 +9,15 @@ import {
   IconX,
 } from '@tabler/icons-react'
 import { useEffect, useEffectEvent, useMemo, useState, type KeyboardEvent as Key } from 'react'
-import { AppError } from '../../../shared/errors.ts'
-import type { Terminal } from '../../../shared/model/containers/terminal.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnections, useLiveValue } from '../../api/clusterHooks.ts'
-import { ConfirmForm } from '../../ui/dialog/ConfirmForm.tsx'
-import { openDialog } from '../../ui/dialog/openDialog.tsx'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
-import { notifyError } from '../../ui/notice/notifyError.ts'
-import { openPalette } from '../../ui/navigation/openPalette.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Terminal } from '#shared/model/containers/terminal.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useConnections, useLiveValue } from '#api/clusterHooks.ts'
+import { ConfirmForm } from '#ui/dialog/ConfirmForm.tsx'
+import { openDialog } from '#ui/dialog/openDialog.tsx'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
+import { notifyError } from '#ui/notice/notifyError.ts'
+import { openPalette } from '#ui/navigation/openPalette.ts'
 import {
   changeDock,
   dock,

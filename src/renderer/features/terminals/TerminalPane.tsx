@@ -1,6 +1,6 @@
 // A terminal with its status banner, used in the dock and on task pages.
 import { lazy, Suspense } from 'react'
-import type { Terminal } from '../../../shared/model/containers/terminal.ts'
+import type { Terminal } from '#shared/model/containers/terminal.ts'
 import { TerminalBanner } from './TerminalBanner.tsx'
 import classes from './Terminals.module.css'
 

@@ -2,7 +2,7 @@
 // All app windows share the dock height and font size. Each window has its own list of visible terminals,
 // because two windows would otherwise compete to resize the same terminal.
 import { z } from 'zod'
-import { liveValue, type LiveValue } from '../../api/liveValue.ts'
+import { liveValue, type LiveValue } from '#api/liveValue.ts'
 import { startBufferingKeys } from './keyBuffer.ts'
 
 export interface Dock {

@@ -1,6 +1,6 @@
 // Sends terminal input one chunk at a time, and waits until each chunk is acknowledged. This keeps keystrokes
 // in order on any transport, and prevents a long paste from flooding the backend.
-import { MAX_INPUT_CHARS } from '../../../shared/contract/terminals.ts'
+import { MAX_INPUT_CHARS } from '#shared/contract/terminals.ts'
 
 export function createInputQueue(
   send: (text: string) => Promise<unknown>,

@@ -1,6 +1,6 @@
 // Recognizes the keyboard shortcuts for terminals and the terminal dock. These keys are not sent to the shell.
 
-import { isMac } from '../../ui/navigation/shortcuts.ts'
+import { isMac } from '#ui/navigation/shortcuts.ts'
 
 export const isDockToggle = (event: KeyboardEvent): boolean =>
   event.ctrlKey && !event.altKey && !event.metaKey && event.code === 'Backquote'

@@ -1,6 +1,6 @@
-import { assertNever } from '../../../shared/errors.ts'
-import { isDebugTarget, type Terminal } from '../../../shared/model/containers/terminal.ts'
-import type { Status } from '../../ui/status/status.ts'
+import { assertNever } from '#shared/errors.ts'
+import { isDebugTarget, type Terminal } from '#shared/model/containers/terminal.ts'
+import type { Status } from '#ui/status/status.ts'
 
 export function terminalStatus({ state }: Terminal): Status {
   switch (state.state) {

@@ -1,6 +1,6 @@
 // Draws services in one box per stack. Stacks are collapsed if there are many services.
-import { formatCount, formatPlural } from '../../ui/format.ts'
-import { serviceStatus } from '../../ui/status/status.ts'
+import { formatCount, formatPlural } from '#ui/format.ts'
+import { serviceStatus } from '#ui/status/status.ts'
 import { TaskCells } from './TaskCells.tsx'
 import type { Row, StackBox } from './layout.ts'
 import { Chevron, Glyph, isHealthyStatus, Item, countTasks, type MapContext } from './mapItem.tsx'

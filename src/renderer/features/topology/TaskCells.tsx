@@ -1,7 +1,7 @@
 // Draws tasks as hexagons and highlights the selected tasks.
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { HoneycombCell } from '../../ui/chart/HoneycombCell.tsx'
-import { layoutHoneycomb, hexagonPath } from '../../ui/chart/hexagon.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { HoneycombCell } from '#ui/chart/HoneycombCell.tsx'
+import { layoutHoneycomb, hexagonPath } from '#ui/chart/hexagon.ts'
 import type { MapHighlight } from './topology.ts'
 import classes from './Topology.module.css'
 

@@ -2,7 +2,7 @@
 // The map is a single tab stop. The arrow keys move within a column or to a connected item in the next column.
 // Enter opens an item, and Esc clears the selection.
 import { memo, useLayoutEffect, useMemo, useRef, type KeyboardEvent, type RefObject } from 'react'
-import { formatCount, formatPlural } from '../../ui/format.ts'
+import { formatCount, formatPlural } from '#ui/format.ts'
 import { HEADER_HEIGHT_PX, cropToViewport, linesOf, findNeighbor, type Layout, type Row } from './layout.ts'
 import { Item, countTasks, type MapContext, type ItemProps } from './mapItem.tsx'
 import { NodePanel } from './NodeColumn.tsx'

@@ -1,5 +1,5 @@
 // Exports the map as a standalone SVG, with the styles of the current color scheme inlined.
-import { saveFile } from '../../ui/download/saveFile.ts'
+import { saveFile } from '#ui/download/saveFile.ts'
 
 const inlinedProperties = [
   'fill',

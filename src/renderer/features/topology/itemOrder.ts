@@ -1,6 +1,6 @@
 // The order of items in the map's columns. While the map is open, new items are appended and removed items
 // leave a placeholder, so that nothing shifts.
-import { memoize } from '../../../shared/util/memoize.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import type { Topology } from './topology.ts'
 
 export interface Slot {

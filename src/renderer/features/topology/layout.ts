@@ -1,6 +1,6 @@
 // Computes the layout of the topology map in pixels. The three columns fill the available height.
 // Rows shrink as the number of items grows. In a large swarm, stacks and zones are collapsed to one row each.
-import { byName } from '../../../shared/text/naturalSort.ts'
+import { byName } from '#shared/text/naturalSort.ts'
 import type { ItemOrder, StackSlots } from './itemOrder.ts'
 import { idOfGroup, keyOf, zoneOf, type MapItemRef, type Topology } from './topology.ts'
 

@@ -1,7 +1,7 @@
 // Selection handling and status icons shared by the map's columns.
 import type { ReactNode } from 'react'
-import type { Status } from '../../ui/status/status.ts'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import type { Status } from '#ui/status/status.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
 import type { Layout, Row } from './layout.ts'
 import type { MapHighlight, LinkedService, Topology } from './topology.ts'
 import classes from './Topology.module.css'

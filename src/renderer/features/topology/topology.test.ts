@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { sampleNetwork, sampleNode, sampleService, sampleTask } from '../../../testing/shared/samples.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { byName } from '../../../shared/text/naturalSort.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { sampleNetwork, sampleNode, sampleService, sampleTask } from '#testing/shared/samples.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { byName } from '#shared/text/naturalSort.ts'
 import { cropToViewport, layoutOf, linesOf, findNeighbor, type LayoutOptions } from './layout.ts'
 import { isOutOfOrder, extendItemOrder, createItemOrder } from './itemOrder.ts'
 import {

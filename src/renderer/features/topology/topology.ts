@@ -1,14 +1,14 @@
 // Builds the graph of networks, services and nodes, and computes what a selection or filter highlights.
-import { byName } from '../../../shared/text/naturalSort.ts'
-import type { Network } from '../../../shared/model/swarm/network.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
-import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
-import { currentTasks } from '../../ui/status/taskPhases.ts'
-import { sortedBy } from '../../ui/table/sortedBy.ts'
-import { nodeStatus, serviceStatus } from '../../ui/status/status.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { memoize } from '#shared/util/memoize.ts'
+import type { ClusterSnapshot } from '#api/clusterHooks.ts'
+import { currentTasks } from '#ui/status/taskPhases.ts'
+import { sortedBy } from '#ui/table/sortedBy.ts'
+import { nodeStatus, serviceStatus } from '#ui/status/status.ts'
 
 /** A service with its networks and tasks. */
 export class LinkedService {

@@ -8,13 +8,13 @@ import {
   IconPlugX,
   IconTrash,
 } from '@tabler/icons-react'
-import type { Connection, LinkState } from '../../../shared/model/connection.ts'
-import { formatRequiredRole } from '../../../shared/access/access.ts'
-import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
+import type { Connection, LinkState } from '#shared/model/connection.ts'
+import { formatRequiredRole } from '#shared/access/access.ts'
+import { allStacksRequiredMessage } from '#shared/access/stackScope.ts'
+import { useClient } from '#api/ApiProvider.tsx'
 import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import { notifyError } from '#ui/notice/notifyError.ts'
 
 interface ClusterMenuProps {
   readonly connection: Connection

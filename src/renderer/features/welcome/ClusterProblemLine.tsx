@@ -1,8 +1,8 @@
 // A one-line description of a cluster's problem, with a link or button to fix it.
 import { Link } from 'react-router'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import { capitalize } from '../../../shared/text/strings.ts'
-import type { SavedConnection } from '../../api/clusterHooks.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import { capitalize } from '#shared/text/strings.ts'
+import type { SavedConnection } from '#api/clusterHooks.ts'
 import { Countdown } from '../connections/Countdown.tsx'
 import { useConnectionFix } from '../connections/ConnectionFixButtons.tsx'
 import { getProblemPage } from '../problems/problemPage.ts'

@@ -1,7 +1,7 @@
 import { act, fireEvent, screen } from '@testing-library/react'
 import { createMemoryRouter, RouterProvider, UNSAFE_LocationContext as LocationContext } from 'react-router'
 import { expect, it, vi } from 'vitest'
-import { renderCluster, type FakeHandlers } from '../../../testing/renderer/renderCluster.tsx'
+import { renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
 import { LaunchRedirect } from './LaunchRedirect.tsx'
 
 const setup = {

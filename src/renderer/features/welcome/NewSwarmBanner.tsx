@@ -1,7 +1,7 @@
 // A banner on the welcome page that starts the setup wizard. It is for users who have servers but no swarm.
 import { Button } from '@mantine/core'
 import { IconArrowRight } from '@tabler/icons-react'
-import { hexagonPath } from '../../ui/chart/hexagon.ts'
+import { hexagonPath } from '#ui/chart/hexagon.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
 import classes from './WelcomePage.module.css'
 

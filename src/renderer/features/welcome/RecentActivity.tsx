@@ -1,8 +1,8 @@
 // The latest audit log entries across all clusters.
 import { useQuery } from '@tanstack/react-query'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { auditQuery } from '../../api/queries.ts'
-import { Panel } from '../../ui/page/Panel.tsx'
+import { useClient } from '#api/ApiProvider.tsx'
+import { auditQuery } from '#api/queries.ts'
+import { Panel } from '#ui/page/Panel.tsx'
 import { AuditRow } from '../activity/AuditRow.tsx'
 import classes from '../activity/Timeline.module.css'
 

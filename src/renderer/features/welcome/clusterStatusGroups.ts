@@ -1,10 +1,10 @@
 // Groups clusters by status for sorting, filtering and the page headline.
-import { assertNever } from '../../../shared/errors.ts'
-import type { ConnectionSummary } from '../../../shared/state/cluster.ts'
-import type { Connection } from '../../../shared/model/connection.ts'
-import { formatPlural } from '../../ui/format.ts'
-import type { Status } from '../../ui/status/status.ts'
-import { getClusterStatus, formatStatusCounts } from '../../../shared/state/connectionStatus.ts'
+import { assertNever } from '#shared/errors.ts'
+import type { ConnectionSummary } from '#shared/state/cluster.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import { formatPlural } from '#ui/format.ts'
+import type { Status } from '#ui/status/status.ts'
+import { getClusterStatus, formatStatusCounts } from '#shared/state/connectionStatus.ts'
 
 /** Most severe first. */
 export const statusGroups = [

@@ -1,9 +1,9 @@
 // Adds the demo swarm and opens it.
 import { useState } from 'react'
 import { useNavigate } from 'react-router'
-import { address } from '../../api/pageUrls.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { notifyError } from '../../ui/notice/notifyError.ts'
+import { address } from '#api/pageUrls.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { notifyError } from '#ui/notice/notifyError.ts'
 
 /** Errors are shown as notifications. */
 export function useOpenDemo(): { readonly openDemo: () => Promise<void>; readonly busy: boolean } {

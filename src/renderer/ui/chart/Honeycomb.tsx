@@ -1,7 +1,7 @@
 // Draws one hexagon per task. With more than 200 tasks, draws a stacked bar of task phases instead.
 import { useElementSize } from '@mantine/hooks'
 import { useNavigate } from 'react-router'
-import type { TaskPhase } from '../../../shared/model/swarm/task.ts'
+import type { TaskPhase } from '#shared/model/swarm/task.ts'
 import { HoneycombCell } from './HoneycombCell.tsx'
 import { layoutHoneycomb, hexagonPath } from './hexagon.ts'
 import { PhaseBar } from '../status/PhaseBar.tsx'

@@ -1,6 +1,6 @@
 // One task's hexagon. Must be rendered inside an SVG.
 import type { ReactNode } from 'react'
-import type { TaskPhase } from '../../../shared/model/swarm/task.ts'
+import type { TaskPhase } from '#shared/model/swarm/task.ts'
 import { hexagonPath } from './hexagon.ts'
 import classes from './Honeycomb.module.css'
 

@@ -1,5 +1,5 @@
 // Lists the changed fields of a spec with their old and new values.
-import type { PlanField } from '../../../shared/model/swarm/stack.ts'
+import type { PlanField } from '#shared/model/swarm/stack.ts'
 import classes from './ChangedSettings.module.css'
 import { imageParts } from '../format.ts'
 

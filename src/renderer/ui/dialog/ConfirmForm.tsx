@@ -12,9 +12,9 @@ import {
   type KeyboardEvent,
   type ReactNode,
 } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import type { Consequence, ServiceRow } from '../../../shared/state/operation.ts'
-import type { PlanField } from '../../../shared/model/swarm/stack.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { Consequence, ServiceRow } from '#shared/state/operation.ts'
+import type { PlanField } from '#shared/model/swarm/stack.ts'
 import { ChangedSettings } from './ChangedSettings.tsx'
 import { CommandLine } from '../CommandLine.tsx'
 import { ConsequenceList, splitConsequences } from './ConsequenceList.tsx'

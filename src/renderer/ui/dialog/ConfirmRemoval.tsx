@@ -1,6 +1,6 @@
 // Confirms the removal of something that Swarmdeck stores, and that no undo can bring back.
 import { useMutation } from '@tanstack/react-query'
-import { errorData } from '../../api/keepStreamOpen.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
 import { ConfirmForm } from './ConfirmForm.tsx'
 import { openDialog } from './openDialog.tsx'
 

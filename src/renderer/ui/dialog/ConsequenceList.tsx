@@ -1,5 +1,5 @@
 // Lists the consequences of a change.
-import type { Consequence } from '../../../shared/state/operation.ts'
+import type { Consequence } from '#shared/state/operation.ts'
 import { StatusGlyph } from '../status/StatusGlyph.tsx'
 import classes from './ConsequenceList.module.css'
 

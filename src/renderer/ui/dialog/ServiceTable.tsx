@@ -1,5 +1,5 @@
 import type { ReactNode } from 'react'
-import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
 import { StatusGlyph } from '../status/StatusGlyph.tsx'
 import { SimpleTable } from '../table/SimpleTable.tsx'
 import { isWarning, type TableRow } from './toServiceTable.ts'

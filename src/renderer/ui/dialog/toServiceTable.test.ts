@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { Consequence } from '../../../shared/state/operation.ts'
+import type { Consequence } from '#shared/state/operation.ts'
 import { toServiceTable } from './toServiceTable.ts'
 
 const about = (service: string, tone: Consequence['tone'], brief: string, detail = ''): Consequence => ({

@@ -1,6 +1,6 @@
 // Arranges the consequences for several services as one table. A sentence that applies to many appears once.
-import type { Consequence, ServiceRow } from '../../../shared/state/operation.ts'
-import { joinNames } from '../../../shared/text/strings.ts'
+import type { Consequence, ServiceRow } from '#shared/state/operation.ts'
+import { joinNames } from '#shared/text/strings.ts'
 
 export interface TableRow extends ServiceRow {
   /** The tone of the service's worst warning, which may be one that it shares. */

@@ -1,6 +1,6 @@
 // Receives a file from a download stream.
-import { AppError } from '../../../shared/errors.ts'
-import type { DownloadItem } from '../../../shared/model/containers/download.ts'
+import { AppError } from '#shared/errors.ts'
+import type { DownloadItem } from '#shared/model/containers/download.ts'
 import { decodeBase64, saveFile } from './saveFile.ts'
 import { showTransferProgress, type OnProgress } from './showTransferProgress.tsx'
 

@@ -1,9 +1,9 @@
 // Shows the progress of a download or upload in a notification that persists across pages.
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
-import { useLiveValue } from '../../api/clusterHooks.ts'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { liveValue, type LiveValue } from '../../api/liveValue.ts'
+import { useLiveValue } from '#api/clusterHooks.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { liveValue, type LiveValue } from '#api/liveValue.ts'
 import { formatBytes } from '../format.ts'
 import classes from './TransferProgress.module.css'
 

@@ -2,8 +2,8 @@
 // validates them.
 import { Button, FileButton, Textarea } from '@mantine/core'
 import { useState } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import { decodeUtf16 } from '../../../shared/text/utf16.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import { decodeUtf16 } from '#shared/text/utf16.ts'
 import { monoText } from './inputProps.ts'
 import classes from './DialogForm.module.css'
 

@@ -1,8 +1,8 @@
 // A field for a path on the computer that runs Swarmdeck. The desktop app also offers the native file picker.
 import { Autocomplete, Button, TextInput, type TextInputProps } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
-import { useDesktop, type DesktopClient } from '../../api/desktop.ts'
-import { errorData } from '../../api/keepStreamOpen.ts'
+import { useDesktop, type DesktopClient } from '#api/desktop.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
 
 export interface PathInputProps extends Pick<TextInputProps, 'description' | 'error' | 'placeholder'> {
   readonly kind: 'file' | 'folder'

@@ -1,7 +1,7 @@
 // An input for a value that can have line breaks, such as a PEM key or a script. A single-line input removes them.
 import { PasswordInput, Textarea, TextInput, type TextInputProps } from '@mantine/core'
 import { useState, type ClipboardEvent, type FocusEvent } from 'react'
-import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
 import classes from './DialogForm.module.css'
 
 type ValueInputProps = Pick<

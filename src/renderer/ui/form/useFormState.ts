@@ -1,8 +1,8 @@
 // Wraps Mantine's useForm and adds typed input props, validation and the state of the submit request.
 import { useForm } from '@mantine/form'
 import { useEffect, useRef, useState, type SyntheticEvent } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import { errorData } from '../../api/keepStreamOpen.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
 import { pickErrorMessages, type FieldErrors, type Validated } from './validation.ts'
 
 type Name<Values> = keyof Values & string

@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import type { AppErrorData } from '../../../shared/errors.ts'
+import type { AppErrorData } from '#shared/errors.ts'
 
 /** Error messages, keyed by a field path such as `name` or `jump.0.port`. */
 export type FieldErrors = Readonly<Record<string, string>>

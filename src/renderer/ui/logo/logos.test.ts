@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
 import { findImageLogo, findMainImage } from './logos.ts'
 
 test.each([

@@ -1,7 +1,7 @@
 // Finds the logo of an image or a template. Each key is a slug from `simple-icons` with a rule in
 // Logo.module.css, and lists its other names: repositories, their owners and template IDs.
-import { isApp, readAppRecord } from '../../../shared/apps/appStateLabels.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
+import { isApp, readAppRecord } from '#shared/apps/appStateLabels.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 
 const applications = {
   actualbudget: ['actual', 'actual-server'],

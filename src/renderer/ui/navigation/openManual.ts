@@ -1,5 +1,5 @@
-import { matchClusterPage } from '../../api/clusterPages.ts'
-import { address } from '../../api/pageUrls.ts'
+import { matchClusterPage } from '#api/clusterPages.ts'
+import { address } from '#api/pageUrls.ts'
 
 function getManualTopic(url: string): string {
   if (url.startsWith('/setup/')) return 'guides/setup'

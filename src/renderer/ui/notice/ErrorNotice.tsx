@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
+import type { AppErrorData } from '#shared/errors.ts'
 import { CopyButton } from '../CopyButton.tsx'
 import { StatusGlyph } from '../status/StatusGlyph.tsx'
 import { Fixes } from './Fixes.tsx'

@@ -3,8 +3,8 @@ import { Button, Group, Stack } from '@mantine/core'
 import { modals } from '@mantine/modals'
 import { createContext, useContext, type ReactNode } from 'react'
 import { Link } from 'react-router'
-import type { ActionFix, ChoiceFix, Fix, FixOption } from '../../../shared/fix.ts'
-import { address } from '../../api/pageUrls.ts'
+import type { ActionFix, ChoiceFix, Fix, FixOption } from '#shared/fix.ts'
+import { address } from '#api/pageUrls.ts'
 import { CommandLine } from '../CommandLine.tsx'
 
 /** The fixes that the surrounding page or dialog can apply. */

@@ -1,8 +1,8 @@
 // One line above a list that depends on the always-on host. It renders nothing while the host works.
 import { Link } from 'react-router'
-import type { ClusterHost } from '../../../shared/state/clusterHost.ts'
-import { address } from '../../api/pageUrls.ts'
-import { useClusterHost } from '../../api/useClusterHost.ts'
+import type { ClusterHost } from '#shared/state/clusterHost.ts'
+import { address } from '#api/pageUrls.ts'
+import { useClusterHost } from '#api/useClusterHost.ts'
 import { StatusGlyph } from '../status/StatusGlyph.tsx'
 import classes from './HostNotice.module.css'
 

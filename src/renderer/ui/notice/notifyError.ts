@@ -1,5 +1,5 @@
 import { notifications } from '@mantine/notifications'
-import { errorData } from '../../api/keepStreamOpen.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
 
 /** Shows an error and its hint as a notification. Use it as `.catch(notifyError)`. */
 export function notifyError(error: unknown): void {

@@ -2,7 +2,7 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useLocation } from 'react-router'
 import { expect, it } from 'vitest'
-import { renderPage } from '../../../testing/renderer/renderPage.tsx'
+import { renderPage } from '#testing/renderer/renderPage.tsx'
 import { DetailPage, DetailTabs, type DetailTab, type DetailTabsProps } from './DetailPage.tsx'
 
 const tabs: DetailTab[] = [

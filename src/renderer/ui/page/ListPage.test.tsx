@@ -1,7 +1,7 @@
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
-import { renderPage } from '../../../testing/renderer/renderPage.tsx'
+import { renderPage } from '#testing/renderer/renderPage.tsx'
 import { ListPage, type ListPageProps } from './ListPage.tsx'
 
 interface Row {

@@ -3,8 +3,8 @@
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { Link, Navigate } from 'react-router'
-import type { TargetKind } from '../../../shared/actions/describeAction.ts'
-import { useConnectionId, useOperations } from '../../api/clusterHooks.ts'
+import type { TargetKind } from '#shared/actions/describeAction.ts'
+import { useConnectionId, useOperations } from '#api/clusterHooks.ts'
 import { EmptyState } from './EmptyState.tsx'
 
 export interface NotFoundProps {

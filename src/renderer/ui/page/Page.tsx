@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import { errorData } from '../../api/keepStreamOpen.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
 import { ErrorNotice, type ErrorNoticeProps } from '../notice/ErrorNotice.tsx'
 import classes from './Page.module.css'
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { address } from '../../api/pageUrls.ts'
+import { address } from '#api/pageUrls.ts'
 import { clusterPageTitle } from './usePageTitle.ts'
 
 const titleOf = (path: string) => clusterPageTitle(path, (id) => (id === 'n1' ? 'node1' : undefined))

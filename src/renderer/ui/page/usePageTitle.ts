@@ -1,6 +1,6 @@
 // Sets the window title to the current page, to distinguish windows, tabs and history entries.
 import { useEffect } from 'react'
-import { findParentPage, matchClusterPage } from '../../api/clusterPages.ts'
+import { findParentPage, matchClusterPage } from '#api/clusterPages.ts'
 
 /**
  * Returns a title such as `web · Services`. A node's URL contains only its ID, so `findHostname` looks up

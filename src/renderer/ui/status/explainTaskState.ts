@@ -1,7 +1,7 @@
 // Explains why a task is not running, using Docker's own message if there is one.
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { mayStillRun, type Task } from '../../../shared/model/swarm/task.ts'
-import { isHostPath } from '../../../shared/storage/hostPaths.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { mayStillRun, type Task } from '#shared/model/swarm/task.ts'
+import { isHostPath } from '#shared/storage/hostPaths.ts'
 
 /** SwarmKit's message for a task that is waiting for its restart delay or for its turn in an update. */
 const readyToStart = 'prepared'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { ServiceHealth } from '../../../shared/model/swarm/service.ts'
+import type { ServiceHealth } from '#shared/model/swarm/service.ts'
 import { nodeStatus, serviceStatus, taskStatus } from './status.ts'
 
 describe('serviceStatus', () => {

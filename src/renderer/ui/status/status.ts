@@ -1,9 +1,9 @@
 // Maps the state of services, nodes and tasks to the UI's seven statuses and their labels.
-import { assertNever } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { isBetweenRuns, type ServiceHealth } from '../../../shared/model/swarm/service.ts'
-import { serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
-import { isHeldBack, mayStillRun, type Task, type TaskPhase } from '../../../shared/model/swarm/task.ts'
+import { assertNever } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { isBetweenRuns, type ServiceHealth } from '#shared/model/swarm/service.ts'
+import { serviceSeverity } from '#shared/services/serviceSeverity.ts'
+import { isHeldBack, mayStillRun, type Task, type TaskPhase } from '#shared/model/swarm/task.ts'
 
 export type Status = 'ok' | 'busy' | 'warn' | 'bad' | 'hold' | 'done' | 'idle'
 

@@ -1,6 +1,6 @@
 // Counts and summarizes tasks by phase, for legends, bars and screen readers.
-import { isWaitingOnNode, type Task, type TaskPhase } from '../../../shared/model/swarm/task.ts'
-import { memoize } from '../../../shared/util/memoize.ts'
+import { isWaitingOnNode, type Task, type TaskPhase } from '#shared/model/swarm/task.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import { phaseLabels } from './status.ts'
 
 export type PhaseCounts = Readonly<Partial<Record<TaskPhase, number>>>

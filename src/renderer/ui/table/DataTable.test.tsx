@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import type { ReactNode } from 'react'
 import { Link, useLocation } from 'react-router'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { renderPage } from '../../../testing/renderer/renderPage.tsx'
+import { renderPage } from '#testing/renderer/renderPage.tsx'
 import type { Column, Facet } from './column.ts'
 import { DataTable } from './DataTable.tsx'
 

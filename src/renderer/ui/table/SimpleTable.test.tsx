@@ -1,6 +1,6 @@
 import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { renderPage } from '../../../testing/renderer/renderPage.tsx'
+import { renderPage } from '#testing/renderer/renderPage.tsx'
 import { SimpleTable, type SimpleTableProps } from './SimpleTable.tsx'
 
 const Services = (props: Partial<SimpleTableProps<string>>) => (

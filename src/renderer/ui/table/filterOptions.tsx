@@ -1,6 +1,6 @@
 // Builds the options of a table filter, each with its row count. A selected value is always listed, even if
 // no row has that value.
-import { byName } from '../../../shared/text/naturalSort.ts'
+import { byName } from '#shared/text/naturalSort.ts'
 import type { FacetOption } from './FilterGroup.tsx'
 import type { Facet } from './column.ts'
 import type { TableModel } from './useTableModel.ts'

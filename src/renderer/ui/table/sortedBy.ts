@@ -1,4 +1,4 @@
-import { byName } from '../../../shared/text/naturalSort.ts'
+import { byName } from '#shared/text/naturalSort.ts'
 
 /**
  * A stable sort that puts null values last. Strings use natural order (node2 before node10).

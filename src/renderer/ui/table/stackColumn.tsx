@@ -1,4 +1,4 @@
-import { address } from '../../api/pageUrls.ts'
+import { address } from '#api/pageUrls.ts'
 import { Dash } from '../Dash.tsx'
 import type { Column } from './column.ts'
 import { RowLink } from './RowLink.tsx'

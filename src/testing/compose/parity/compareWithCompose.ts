@@ -1,5 +1,5 @@
 // Compares a project's translation with the output of `docker compose config`.
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import { isDeliberate, isUnrunnable } from './deliberateChanges.ts'
 import { loadProject, type Command } from './projectFolder.ts'
 import { listComposeSettings, listStackSettings } from './settings.ts'

@@ -1,7 +1,7 @@
 // The differences from Compose that the translation makes on purpose. Keep each entry narrow, because it also
 // hides every bug that it matches.
-import { readProjectRecord, UNBUILT_IMAGE } from '../../../shared/compose/projectRecord.ts'
-import { RUN_ONCE_LABEL } from '../../../shared/model/swarm/service.ts'
+import { readProjectRecord, UNBUILT_IMAGE } from '#shared/compose/projectRecord.ts'
+import { RUN_ONCE_LABEL } from '#shared/model/swarm/service.ts'
 import { FOLDER_PLACEHOLDER, type LoadedProject } from './projectFolder.ts'
 import type { Settings } from './settings.ts'
 

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { parseOptions } from '../../../cli/stack/options.ts'
 import { readProject } from '../../../cli/stack/readProject.ts'
-import { loadStack } from '../../../main/core/compose/loadStack.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
 import { translateProject } from '../../../main/features/stacks/files/translateProject.ts'
-import { OVERRIDE_CHOICE } from '../../../shared/compose/projectRecord.ts'
+import { OVERRIDE_CHOICE } from '#shared/compose/projectRecord.ts'
 import { fakeStreams } from '../../stacks/fakeStreams.ts'
 
 /** Replaces a command's `root` in all paths. */

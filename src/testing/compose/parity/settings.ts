@@ -1,13 +1,13 @@
 // Reduces Compose's model and a loaded stack to the same flat form. A setting that Swarm only spells
 // differently is renamed here. Changes of behavior belong in `deliberateChanges.ts`.
 import { posix, relative } from 'node:path'
-import type { ComposeFile } from '../../../main/core/compose/composeFile.ts'
-import { variablesOf } from '../../../main/core/compose/load/loadFiles.ts'
-import { parseGoDuration } from '../../../main/core/compose/load/units.ts'
-import { readProjectRecord } from '../../../shared/compose/projectRecord.ts'
-import { AFTER_LABEL, parseStartOrder } from '../../../shared/compose/startOrder.ts'
-import { parseBytes } from '../../../shared/text/units.ts'
-import { getPath, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
+import type { ComposeFile } from '#core/compose/composeFile.ts'
+import { variablesOf } from '#core/compose/load/loadFiles.ts'
+import { parseGoDuration } from '#core/compose/load/units.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import { AFTER_LABEL, parseStartOrder } from '#shared/compose/startOrder.ts'
+import { parseBytes } from '#shared/text/units.ts'
+import { getPath, listOf, recordOf, textOf } from '#shared/util/json.ts'
 import { FOLDER_PLACEHOLDER, type LoadedProject } from './projectFolder.ts'
 
 /** By path, such as `services.web.volumes./data.source`. */

@@ -1,5 +1,5 @@
 // Writes a release as the files of the stack `shop`.
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import type { Release } from './model.ts'
 
 export function toSource({ image, host, password, mode, feature, extra, config, secret }: Release) {

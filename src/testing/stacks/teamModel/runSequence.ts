@@ -1,7 +1,7 @@
 // Lets two installations and a pipeline change one stack in random order, and compares the swarm with the model.
 import { assert, expect } from 'vitest'
 import { seededRandom } from '../../../demo/random.ts'
-import type { Engine } from '../../../main/core/docker/engine.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { engineAt } from '../../engine/fakeEngine.ts'
 import { startSharedSwarm } from '../sharedSwarm.ts'
 import { createInstallationActor, createPipelineActor, type Installation } from './actors.ts'

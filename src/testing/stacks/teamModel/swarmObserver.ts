@@ -1,8 +1,8 @@
 // Reads from Docker what the stack `shop` runs.
 import { expect } from 'vitest'
 import { z } from 'zod'
-import type { Engine } from '../../../main/core/docker/engine.ts'
-import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { getPath, listOf, textOf } from '#shared/util/json.ts'
 import { eventually } from '../../lab/eventually.ts'
 
 const containerSchema = z.object({

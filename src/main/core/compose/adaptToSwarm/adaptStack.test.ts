@@ -7,7 +7,7 @@ import {
   dataOf,
   textOf,
   titles,
-} from '../../../../testing/compose/swarmAdaptationFixture.ts'
+} from '#testing/compose/swarmAdaptationFixture.ts'
 
 it('reports each change at the position of its key', () => {
   const text = 'name: shop\nservices:\n  web:\n    image: web:1\n    container_name: web\n'

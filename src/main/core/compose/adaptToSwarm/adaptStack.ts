@@ -2,13 +2,9 @@
 // rule handles one difference between Compose and Swarm, on one definition. Has no side effects.
 import { isDeepStrictEqual } from 'node:util'
 import { isMap, YAMLMap } from 'yaml'
-import {
-  readProjectRecord,
-  TRANSLATOR_VERSION,
-  type ProjectRecord,
-} from '../../../../shared/compose/projectRecord.ts'
-import type { Adaptation, ComposeProblem, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { keyOf, mapIn, textIn } from '../../../../shared/yaml/yamlNodes.ts'
+import { readProjectRecord, TRANSLATOR_VERSION, type ProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { Adaptation, ComposeProblem, StackSource } from '#shared/model/swarm/stack.ts'
+import { keyOf, mapIn, textIn } from '#shared/yaml/yamlNodes.ts'
 import { variablesOf } from '../load/loadFiles.ts'
 import { formatProject } from '../resolve/formatProject.ts'
 import { ProjectFiles } from '../resolve/projectReader.ts'

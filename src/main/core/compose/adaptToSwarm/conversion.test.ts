@@ -1,8 +1,8 @@
 // Tests the settings that a conversion takes from the running containers.
 import { describe, expect, it } from 'vitest'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { RunningProject } from '../../../../shared/model/swarm/runningProject.ts'
-import { dataOf, sourceOf } from '../../../../testing/compose/swarmAdaptationFixture.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { RunningProject } from '#shared/model/swarm/runningProject.ts'
+import { dataOf, sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
 import { loadStack } from '../loadStack.ts'
 import { adaptStack } from './adaptStack.ts'
 

@@ -3,17 +3,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { findCli, runCli } from '../../../../testing/compose/corpus/dockerCli.ts'
-import { releases } from '../../../../testing/compose/corpus/goldens.ts'
+import { findCli, runCli } from '#testing/compose/corpus/dockerCli.ts'
+import { releases } from '#testing/compose/corpus/goldens.ts'
 import { loadStack } from '../loadStack.ts'
-import {
-  adapt,
-  corpus,
-  corpusNames,
-  idsOf,
-  adaptAccepting,
-} from '../../../../testing/compose/swarmAdaptationFixture.ts'
-import { needs } from '../../../../testing/platform/needs.ts'
+import { adapt, corpus, corpusNames, idsOf, adaptAccepting } from '#testing/compose/swarmAdaptationFixture.ts'
+import { needs } from '#testing/platform/needs.ts'
 
 describe.each(corpusNames)('%s', (name) => {
   it('gives each change its own ID', () => {

@@ -1,11 +1,11 @@
 // Reads the stack files of a project's last revision, so that the next translation keeps what the services rely on.
 import { isMap, type YAMLMap } from 'yaml'
-import { readProjectRecord, type ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { namesNode } from '../../../../shared/swarm/dataPin.ts'
-import { createYamlReader } from '../../../../shared/yaml/yamlFile.ts'
-import { keyOf, mapIn, seqIn, textIn, textsOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
-import { folderLabel } from '../../../../shared/compose/folderVolumes.ts'
+import { readProjectRecord, type ProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { namesNode } from '#shared/swarm/dataPin.ts'
+import { createYamlReader } from '#shared/yaml/yamlFile.ts'
+import { keyOf, mapIn, seqIn, textIn, textsOf, valueOf } from '#shared/yaml/yamlNodes.ts'
+import { folderLabel } from '#shared/compose/folderVolumes.ts'
 import { splitVolumeEntry, type VolumeEntry } from './service/parseMount.ts'
 
 export interface DeployedMount extends VolumeEntry {

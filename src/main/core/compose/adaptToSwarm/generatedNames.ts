@@ -1,8 +1,8 @@
 // Generates names for the volumes and configs that are added when a file is adapted to Swarm.
 import { hash } from 'node:crypto'
 import type { YAMLMap } from 'yaml'
-import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
-import { hasKey, mapIn } from '../../../../shared/yaml/yamlNodes.ts'
+import type { StackFile } from '#shared/model/swarm/stack.ts'
+import { hasKey, mapIn } from '#shared/yaml/yamlNodes.ts'
 
 const PATH_PREFIX = /^(?:[a-z]:)?[./~]*/i
 

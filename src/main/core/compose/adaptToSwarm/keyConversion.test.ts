@@ -8,7 +8,7 @@ import {
   idsOf,
   textOf,
   titles,
-} from '../../../../testing/compose/swarmAdaptationFixture.ts'
+} from '#testing/compose/swarmAdaptationFixture.ts'
 
 describe('inline config content', () => {
   const adaptContent = (content: string, env = {}) => {

@@ -1,8 +1,8 @@
 // Tests the translation of a Compose project, through the files that the loader reads.
 import { describe, expect, it } from 'vitest'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { AdaptChoices, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { sourceOf } from '../../../../testing/compose/swarmAdaptationFixture.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { AdaptChoices, StackSource } from '#shared/model/swarm/stack.ts'
+import { sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
 import { loadStack } from '../loadStack.ts'
 import { resolveBuilds } from '../resolveBuilds.ts'
 import { adaptStack } from './adaptStack.ts'

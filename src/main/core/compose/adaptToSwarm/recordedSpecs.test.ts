@@ -1,13 +1,13 @@
 // A changed spec restarts the services of deployed projects, so each difference in this record must be deliberate.
 import { expect, it } from 'vitest'
-import { sampleProjects } from '../../../../testing/compose/sampleProjects.ts'
+import { sampleProjects } from '#testing/compose/sampleProjects.ts'
 import {
   adaptAccepting,
   corpus,
   corpusNames,
   sourceOf,
   withSupportFiles,
-} from '../../../../testing/compose/swarmAdaptationFixture.ts'
+} from '#testing/compose/swarmAdaptationFixture.ts'
 import { stackRequests } from '../buildDeployRequests.ts'
 import { loadStack } from '../loadStack.ts'
 

@@ -1,6 +1,6 @@
 // The context passed to an adaptation rule: one service or top-level object of the resolved project.
 import type { YAMLMap } from 'yaml'
-import type { ShareProfile } from '../../../../shared/model/data/networkShare.ts'
+import type { ShareProfile } from '#shared/model/data/networkShare.ts'
 import type {
   AdaptChoices,
   Adaptation,
@@ -8,15 +8,15 @@ import type {
   ComposeProblem,
   StackFile,
   StackSource,
-} from '../../../../shared/model/swarm/stack.ts'
-import type { ProjectBuild, ProjectNote, ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { RelayedPort } from '../../../../shared/network/portRelay.ts'
+} from '#shared/model/swarm/stack.ts'
+import type { ProjectBuild, ProjectNote, ProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { RelayedPort } from '#shared/network/portRelay.ts'
 import type { substitute } from '../load/substituteVariables.ts'
 import type { Lookup } from '../load/variables.ts'
-import { dropKey, mapIn, pairOf, textIn } from '../../../../shared/yaml/yamlNodes.ts'
+import { dropKey, mapIn, pairOf, textIn } from '#shared/yaml/yamlNodes.ts'
 import type { DeployedProject } from './deployedProject.ts'
 import type { RelativeBind } from './service/inspectBind.ts'
-import type { RunningProject } from '../../../../shared/model/swarm/runningProject.ts'
+import type { RunningProject } from '#shared/model/swarm/runningProject.ts'
 
 /** A change that a rule proposes for one key. */
 export interface Proposal {

@@ -1,7 +1,7 @@
 // Covers settings that Compose and Swarm interpret differently: variable defaults, scripts, tmpfs and agents.
 import { describe, expect, it } from 'vitest'
-import type { AdaptChoices } from '../../../../shared/model/swarm/stack.ts'
-import { dataOf, sourceOf, textOf } from '../../../../testing/compose/swarmAdaptationFixture.ts'
+import type { AdaptChoices } from '#shared/model/swarm/stack.ts'
+import { dataOf, sourceOf, textOf } from '#testing/compose/swarmAdaptationFixture.ts'
 import { adaptStack, type AdaptResult } from './adaptStack.ts'
 
 type Files = Readonly<Record<string, string>>

@@ -1,19 +1,9 @@
 // Saved shares produce the same driver options as the volume form, but without the password.
 import { expect, it } from 'vitest'
-import {
-  share as shareSchema,
-  type ShareInput,
-  type ShareProfile,
-} from '../../../../shared/model/data/networkShare.ts'
-import type { AdaptChoices } from '../../../../shared/model/swarm/stack.ts'
-import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
-import {
-  withSupportFiles,
-  corpus,
-  dataOf,
-  idsOf,
-  stackOf,
-} from '../../../../testing/compose/swarmAdaptationFixture.ts'
+import { share as shareSchema, type ShareInput, type ShareProfile } from '#shared/model/data/networkShare.ts'
+import type { AdaptChoices } from '#shared/model/swarm/stack.ts'
+import { shareOptions } from '#shared/storage/shareOptions.ts'
+import { withSupportFiles, corpus, dataOf, idsOf, stackOf } from '#testing/compose/swarmAdaptationFixture.ts'
 import { adaptStack } from './adaptStack.ts'
 
 const saved = (

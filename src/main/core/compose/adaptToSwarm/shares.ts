@@ -1,8 +1,8 @@
 // Builds the `driver_opts` of NFS and CIFS volumes, from a saved share or from an address that the user
 // entered.
 import type { YAMLMap } from 'yaml'
-import type { ShareProfile } from '../../../../shared/model/data/networkShare.ts'
-import type { Adaptation } from '../../../../shared/model/swarm/stack.ts'
+import type { ShareProfile } from '#shared/model/data/networkShare.ts'
+import type { Adaptation } from '#shared/model/swarm/stack.ts'
 import {
   toStackFileOptions,
   passwordPlaceholder,
@@ -10,9 +10,9 @@ import {
   shareFromAddress,
   passwordVariable,
   shareOptions,
-} from '../../../../shared/storage/shareOptions.ts'
+} from '#shared/storage/shareOptions.ts'
 import type { RuleContext } from './ruleContext.ts'
-import { mapping, quoted, plainScalar } from '../../../../shared/yaml/yamlNodes.ts'
+import { mapping, quoted, plainScalar } from '#shared/yaml/yamlNodes.ts'
 
 const idOf = ({ id }: ShareProfile): string => `share:${id}`
 

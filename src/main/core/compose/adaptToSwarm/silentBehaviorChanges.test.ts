@@ -1,12 +1,6 @@
 // Covers Compose settings whose behavior would silently change in Swarm.
 import { describe, expect, it } from 'vitest'
-import {
-  adapt,
-  dataOf,
-  sourceOf,
-  stackOf,
-  titles,
-} from '../../../../testing/compose/swarmAdaptationFixture.ts'
+import { adapt, dataOf, sourceOf, stackOf, titles } from '#testing/compose/swarmAdaptationFixture.ts'
 
 it('warns if another service refers to a removed static address', () => {
   const { problems } = adapt(

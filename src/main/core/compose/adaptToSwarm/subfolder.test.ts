@@ -1,6 +1,6 @@
 // If the Compose file is in a subfolder, its paths are relative to that subfolder.
 import { expect, it } from 'vitest'
-import { adapt, sourceOf, stackOf, textOf } from '../../../../testing/compose/swarmAdaptationFixture.ts'
+import { adapt, sourceOf, stackOf, textOf } from '#testing/compose/swarmAdaptationFixture.ts'
 
 /** The keys of `otherFiles` are paths relative to the project root. */
 const adaptInSubfolder = (text: string, otherFiles: Readonly<Record<string, string>> = {}) =>

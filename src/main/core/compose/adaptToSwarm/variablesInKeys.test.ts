@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { adapt, dataOf, stackOf, titles } from '../../../../testing/compose/swarmAdaptationFixture.ts'
+import { adapt, dataOf, stackOf, titles } from '#testing/compose/swarmAdaptationFixture.ts'
 
 it.each([
   ['linux/arm64', 'services: { web: { image: a, platform: "VALUE" } }'],

@@ -1,5 +1,5 @@
 // Shared context and helpers for converting a stack file to Docker API requests.
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import type { ComposeFile } from '../composeFile.ts'
 
 /** A JSON body for the Docker API. */

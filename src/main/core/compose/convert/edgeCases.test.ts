@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { ComposeFile, ComposeService } from '../composeFile.ts'
 import { convertProblems, stackRequests } from '../buildDeployRequests.ts'
-import { textSource } from '../../../../testing/compose/corpus/corpusSource.ts'
+import { textSource } from '#testing/compose/corpus/corpusSource.ts'
 import { loadStack } from '../loadStack.ts'
 import { parseNanoCpus } from './deploySettings.ts'
 import { usedObjects, withObjectIds } from './secretsAndConfigs.ts'

@@ -9,7 +9,7 @@ import {
   sortedBy,
   fieldIfNotEmpty,
 } from './conversionContext.ts'
-import { isVersionBelow } from '../../../../shared/util/compareVersions.ts'
+import { isVersionBelow } from '#shared/util/compareVersions.ts'
 
 const implicitDefault: ComposeNetwork = {}
 

@@ -11,7 +11,7 @@ import {
   sortedBy,
   fieldIfNotEmpty,
 } from './conversionContext.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 
 export type ObjectKind = 'secret' | 'config'
 const getDeclared = (

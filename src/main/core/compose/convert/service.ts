@@ -30,9 +30,9 @@ import {
 import { hasNoNewPrivileges } from '../securityOptions.ts'
 import { credentialSpec, convertObjectReferences } from './secretsAndConfigs.ts'
 import { convertAttachments } from './networks.ts'
-import { capitalize } from '../../../../shared/text/strings.ts'
-import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { isVersionBelow } from '../../../../shared/util/compareVersions.ts'
+import { capitalize } from '#shared/text/strings.ts'
+import { STACK_IMAGE_LABEL } from '#shared/util/dockerLabels.ts'
+import { isVersionBelow } from '#shared/util/compareVersions.ts'
 
 /** The spec has the image as written in the file. The digest is looked up later, during the deploy. */
 export function serviceSpec(context: ConversionContext, service: ComposeService): Json {

@@ -1,9 +1,9 @@
 // Compares the requests for a redeploy with those recorded from the Docker CLI.
 import { describe, expect, it } from 'vitest'
-import { corpusSource } from '../../../../testing/compose/corpus/corpusSource.ts'
-import { sortRequests } from '../../../../testing/compose/corpus/recordCliRequests.ts'
-import type { RecordedRequest } from '../../../../testing/compose/corpus/recordingEngine.ts'
-import { digests, scenarios, secondDeploys } from '../../../../testing/compose/corpus/updates.ts'
+import { corpusSource } from '#testing/compose/corpus/corpusSource.ts'
+import { sortRequests } from '#testing/compose/corpus/recordCliRequests.ts'
+import type { RecordedRequest } from '#testing/compose/corpus/recordingEngine.ts'
+import { digests, scenarios, secondDeploys } from '#testing/compose/corpus/updates.ts'
 import { loadStack } from '../loadStack.ts'
 import { type Json, stackRequests } from '../buildDeployRequests.ts'
 import { withObjectIds } from './secretsAndConfigs.ts'

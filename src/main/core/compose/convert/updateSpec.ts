@@ -5,9 +5,9 @@
 // again with their labels and data, and Docker rejects changed data ("only updates to Labels are allowed").
 // Pruning never removes networks, secrets or configs. `docker stack rm` removes services in name order, then
 // secrets, configs and networks.
-import { assertNever } from '../../../../shared/errors.ts'
-import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import { assertNever } from '#shared/errors.ts'
+import { STACK_IMAGE_LABEL } from '#shared/util/dockerLabels.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 import type { Json } from './conversionContext.ts'
 
 export type ResolveImage = 'always' | 'changed' | 'never'

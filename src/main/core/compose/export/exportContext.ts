@@ -1,5 +1,5 @@
 // Shared state and helpers for exporting a deployed stack as a file.
-import { formatDuration } from '../../../../shared/text/units.ts'
+import { formatDuration } from '#shared/text/units.ts'
 import type { LiveFileObject, LiveNetwork, LiveStack } from './deployedObjectSchemas.ts'
 import { KeyAllocator } from './stackFileKeys.ts'
 

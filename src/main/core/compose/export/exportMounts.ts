@@ -1,7 +1,7 @@
 // Exports a service's mounts, in the short syntax if possible, and declares their volumes.
-import { passwordVariable } from '../../../../shared/storage/shareOptions.ts'
-import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { passwordVariable } from '#shared/storage/shareOptions.ts'
+import { maskOptions } from '#shared/storage/volumeOptions.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import {
   type ExportContext,
   omitEmpty,

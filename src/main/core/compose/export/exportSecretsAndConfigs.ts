@@ -1,5 +1,5 @@
 // Exports a service's secret and config references and their top-level declarations.
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import {
   type ExportContext,
   omitEmpty,

@@ -1,7 +1,7 @@
 // Converts one deployed service to its entry in a stack file. Keys are written in the order that most files
 // use.
-import { isWithin, parseSubnet } from '../../../../shared/network/addresses.ts'
-import { STACK_IMAGE_LABEL, STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { isWithin, parseSubnet } from '#shared/network/addresses.ts'
+import { STACK_IMAGE_LABEL, STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import { toFamiliarImage } from '../../docker/imageReference.ts'
 import {
   type ExportContext,
@@ -25,8 +25,8 @@ import { exportMounts } from './exportMounts.ts'
 import { stripStackPrefix } from './stackFileKeys.ts'
 import { exportCredentialSpec, exportObjectReferences } from './exportSecretsAndConfigs.ts'
 import { formatComposeBytes } from './formatStackFile.ts'
-import { formatNanoCpus } from '../../../../shared/services/flagValues.ts'
-import { isBuildConstraint, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { formatNanoCpus } from '#shared/services/flagValues.ts'
+import { isBuildConstraint, parseBuiltImage } from '#shared/apps/localImages.ts'
 
 /** `key` is the service's name in the file. Returns null for a plugin service, which cannot be exported. */
 export function exportService(context: ExportContext, service: LiveService, key: string): Tree | null {

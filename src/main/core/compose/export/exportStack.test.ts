@@ -4,7 +4,7 @@ import { exportStack } from './exportStack.ts'
 import { liveFileObject, liveNetwork, liveService, type LiveStack } from './deployedObjectSchemas.ts'
 import { isFromPool } from './exportService.ts'
 import { formatComposeBytes } from './formatStackFile.ts'
-import { formatNanoCpus } from '../../../../shared/services/flagValues.ts'
+import { formatNanoCpus } from '#shared/services/flagValues.ts'
 
 const namespace = { 'com.docker.stack.namespace': 'shop' }
 const digest = `sha256:${'a'.repeat(64)}`

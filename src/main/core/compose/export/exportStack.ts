@@ -1,6 +1,6 @@
 // Converts deployed services, networks, secrets and configs to a stack file that reproduces them.
-import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import type { StackFile, StackSource } from '#shared/model/swarm/stack.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import { createExportContext, omitEmpty, type Tree } from './exportContext.ts'
 import type { LiveStack } from './deployedObjectSchemas.ts'
 import { KeyAllocator } from './stackFileKeys.ts'

@@ -1,5 +1,5 @@
 // Moves the passwords in services' environments into variables, so that they do not end up in Git or in a history.
-import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
 import type { LiveStack } from './deployedObjectSchemas.ts'
 import { variablePlaceholder } from './formatStackFile.ts'
 

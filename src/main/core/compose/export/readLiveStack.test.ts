@@ -1,7 +1,7 @@
 // Covers two gaps in Docker's API: the network list omits the swarm-scoped `host` network, and the default
 // address pool is not reported.
 import { afterEach, expect, it } from 'vitest'
-import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 import { exportLive } from './readLiveStack.ts'
 
 const { signal } = new AbortController()

@@ -1,6 +1,6 @@
 // Renders the deployed stack and the stack files through the same exporter, so that a diff shows only real
 // differences and no formatting changes.
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import type { StackRequests } from '../buildDeployRequests.ts'
 import { exportStack } from './exportStack.ts'
 import { liveFileObject, liveNetwork, liveService, type LiveStack } from './deployedObjectSchemas.ts'

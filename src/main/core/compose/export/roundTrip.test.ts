@@ -1,13 +1,13 @@
 // Round-trip test: the API requests recorded for each sample file are treated as a deployed stack and
 // exported. Deploying the exported file must produce the same requests again.
 import { describe, expect, it } from 'vitest'
-import { corpusFiles, folders, golden } from '../../../../testing/compose/corpus/goldens.ts'
-import { outcomeOf } from '../../../../testing/compose/corpus/corpusSource.ts'
-import { sortUnstableLists } from '../../../../testing/compose/corpus/recordCliRequests.ts'
-import type { RecordedRequest } from '../../../../testing/compose/corpus/recordingEngine.ts'
-import { normalizeSpec, omitEmptyValues } from '../../../../testing/compose/normalizeSpec.ts'
+import { corpusFiles, folders, golden } from '#testing/compose/corpus/goldens.ts'
+import { outcomeOf } from '#testing/compose/corpus/corpusSource.ts'
+import { sortUnstableLists } from '#testing/compose/corpus/recordCliRequests.ts'
+import type { RecordedRequest } from '#testing/compose/corpus/recordingEngine.ts'
+import { normalizeSpec, omitEmptyValues } from '#testing/compose/normalizeSpec.ts'
 import { exportStack } from './exportStack.ts'
-import { liveFromRequests } from '../../../../testing/compose/deployedObjectsFixture.ts'
+import { liveFromRequests } from '#testing/compose/deployedObjectsFixture.ts'
 
 describe.each(folders)('the corpus %s', (folder) => {
   it.each(corpusFiles(folder))('%s: the exported file produces the same requests', (name) => {

@@ -1,7 +1,7 @@
 // Decodes a file as UTF-8 and strips the byte order mark. Stack files may also be UTF-16.
-import { MAX_FILE_CHARS } from '../../../../shared/text/sizeLimits.ts'
-import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
-import { decodeUtf16 } from '../../../../shared/text/utf16.ts'
+import { MAX_FILE_CHARS } from '#shared/text/sizeLimits.ts'
+import type { StackFile } from '#shared/model/swarm/stack.ts'
+import { decodeUtf16 } from '#shared/text/utf16.ts'
 import type { Problems } from './problems.ts'
 import { SourceText } from './yamlTree.ts'
 

@@ -1,7 +1,7 @@
 // Substitutes variables in a tree's values (never its keys) and converts each result to the expected type.
-import { assertNever } from '../../../../shared/errors.ts'
-import { shapesAt } from '../../../../shared/compose/composeKeys.ts'
-import { joinWithOr, typeLabels } from '../../../../shared/compose/schemaShapes.ts'
+import { assertNever } from '#shared/errors.ts'
+import { shapesAt } from '#shared/compose/composeKeys.ts'
+import { joinWithOr, typeLabels } from '#shared/compose/schemaShapes.ts'
 import { parseDecimal } from './units.ts'
 import type { Path, Problems } from './problems.ts'
 import type { Entry, Leaf, MapTree, Span, Tree } from './yamlTree.ts'

@@ -8,8 +8,8 @@ import {
   type ProjectRecord,
   PROJECT_KEY,
   UNBUILT_IMAGE,
-} from '../../../../shared/compose/projectRecord.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+} from '#shared/compose/projectRecord.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import { filterByProfile } from './filterByProfile.ts'
 import { decodeText } from './decodeText.ts'
 import { Files } from './stackFileLookup.ts'

@@ -1,5 +1,5 @@
 // Collects errors, warnings and notes about stack files.
-import type { ComposeLocation, ComposeProblem } from '../../../../shared/model/swarm/stack.ts'
+import type { ComposeLocation, ComposeProblem } from '#shared/model/swarm/stack.ts'
 import { placeOf, type Span } from './yamlTree.ts'
 
 export type Path = readonly (string | number)[]

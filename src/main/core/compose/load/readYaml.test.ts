@@ -1,6 +1,6 @@
 // Covers the differences between the Docker CLI's YAML parser and the `yaml` package.
 import { describe, expect, it } from 'vitest'
-import { textSource } from '../../../../testing/compose/corpus/corpusSource.ts'
+import { textSource } from '#testing/compose/corpus/corpusSource.ts'
 import { loadStack } from '../loadStack.ts'
 
 const web = (lines: string): string => `version: "3.8"\nservices:\n  web:\n    image: app:1\n${lines}`

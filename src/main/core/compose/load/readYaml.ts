@@ -3,7 +3,7 @@ import { type Document, isNode, visit, type Node, Scalar } from 'yaml'
 import type { Problems } from './problems.ts'
 import type { MapTree, SourceText } from './yamlTree.ts'
 import { TreeReader } from './treeReader.ts'
-import { type YamlDocument, parseYamlDocument } from '../../../../shared/yaml/yamlDocument.ts'
+import { type YamlDocument, parseYamlDocument } from '#shared/yaml/yamlDocument.ts'
 import { describeYamlError } from './yamlErrors.ts'
 
 /** Prevents deeply nested input from exhausting memory. */

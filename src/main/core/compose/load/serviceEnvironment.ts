@@ -1,9 +1,9 @@
 // Builds a service's environment from `env_file` and `environment`. If both set a variable, `environment`
 // wins. A variable that is listed without a value gets its value from the stack's variables.
-import type { ComposeLocation } from '../../../../shared/model/swarm/stack.ts'
+import type { ComposeLocation } from '#shared/model/swarm/stack.ts'
 import type { NullableMapping } from '../composeFile.ts'
 import { decodeText } from './decodeText.ts'
-import { isLiteralEnvFile } from '../../../../shared/compose/parseEnvStatement.ts'
+import { isLiteralEnvFile } from '#shared/compose/parseEnvStatement.ts'
 import type { Files } from './stackFileLookup.ts'
 import type { Path, Problems } from './problems.ts'
 import { nullableMappingOf, setOwn, textOf, textOrTextsOf } from './valueReader.ts'

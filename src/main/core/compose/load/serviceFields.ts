@@ -1,9 +1,9 @@
 // Defines how each service key is read, how it is merged across files, and what it is called in the Docker
 // API. Merging follows the Docker CLI: for most keys, an empty value in a later file does not override an
 // earlier value.
-import { serviceKeys } from '../../../../shared/compose/serviceKeys.ts'
-import { shellWords } from '../../../../shared/text/shellWords.ts'
-import { formatDuration } from '../../../../shared/text/units.ts'
+import { serviceKeys } from '#shared/compose/serviceKeys.ts'
+import { shellWords } from '#shared/text/shellWords.ts'
+import { formatDuration } from '#shared/text/units.ts'
 import type {
   ComposeDeploy,
   ComposeHealthcheck,

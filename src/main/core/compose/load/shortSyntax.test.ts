@@ -3,7 +3,7 @@ import { parseGoDuration, ramInBytes } from './units.ts'
 import { isAbsolute, parseMount } from './mountSpec.ts'
 import { cleanPath, resolveInFolder } from './paths.ts'
 import { parsePorts } from './serviceAttachments.ts'
-import { shellWords } from '../../../../shared/text/shellWords.ts'
+import { shellWords } from '#shared/text/shellWords.ts'
 
 const ports = (text: string) => {
   const parsed = parsePorts(text)

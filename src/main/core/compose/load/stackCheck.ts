@@ -1,8 +1,8 @@
 // Summarizes a stack's files without contacting a cluster. The summary lists problems, object names,
 // variables, profiles and missing files.
-import { AFTER_LABEL, parseStartOrder } from '../../../../shared/compose/startOrder.ts'
-import { RUN_ONCE_LABEL } from '../../../../shared/model/swarm/service.ts'
-import type { StackCheck } from '../../../../shared/model/swarm/stack.ts'
+import { AFTER_LABEL, parseStartOrder } from '#shared/compose/startOrder.ts'
+import { RUN_ONCE_LABEL } from '#shared/model/swarm/service.ts'
+import type { StackCheck } from '#shared/model/swarm/stack.ts'
 import type { ComposeFile } from '../composeFile.ts'
 import type { LoadedFiles } from './loadFiles.ts'
 import { textOf, textsOf } from './valueReader.ts'

@@ -1,5 +1,5 @@
 // Looks up a stack's files as the CLI does, relative to the first Compose file's folder.
-import type { StackCheck, StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { StackCheck, StackFile, StackSource } from '#shared/model/swarm/stack.ts'
 import { cleanPath, folderOf, relativeToRoot, resolveInFolder } from './paths.ts'
 
 export class Files {

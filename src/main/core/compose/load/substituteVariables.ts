@@ -1,6 +1,6 @@
 // Substitutes $A, ${A}, ${A:-b}, ${A-b}, ${A:?e}, ${A?e} and $$ as `docker stack deploy` does. Also supports
 // ${A:+c} and ${A+c}, which Compose accepts but `docker stack deploy` rejects.
-import { assertNever } from '../../../../shared/errors.ts'
+import { assertNever } from '#shared/errors.ts'
 import type { Lookup } from './variables.ts'
 
 export interface VariableUse {

@@ -1,7 +1,7 @@
 // The variables used for interpolation. Variables that are set on the stack override variables from `.env`.
-import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
-import type { ComposeLocation, StackCheck } from '../../../../shared/model/swarm/stack.ts'
-import { parseEnvStatement } from '../../../../shared/compose/parseEnvStatement.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
+import type { ComposeLocation, StackCheck } from '#shared/model/swarm/stack.ts'
+import { parseEnvStatement } from '#shared/compose/parseEnvStatement.ts'
 import type { Problems } from './problems.ts'
 import { substituteLikeCompose, type substitute } from './substituteVariables.ts'
 import type { SourceText } from './yamlTree.ts'

@@ -1,6 +1,6 @@
 // Reads and validates a file's format version.
-import type { ComposeLocation } from '../../../../shared/model/swarm/stack.ts'
-import { LATEST_MINOR_VERSION } from '../../../../shared/compose/composeKeys.ts'
+import type { ComposeLocation } from '#shared/model/swarm/stack.ts'
+import { LATEST_MINOR_VERSION } from '#shared/compose/composeKeys.ts'
 import type { Problems } from './problems.ts'
 import { at, type MapTree, placeOf } from './yamlTree.ts'
 

@@ -1,7 +1,7 @@
 // A YAML file as plain data with source positions. Never mutate a tree: aliases and merge keys are resolved
 // by sharing nodes, so one node can appear in several places.
 import { LineCounter } from 'yaml'
-import type { ComposeLocation } from '../../../../shared/model/swarm/stack.ts'
+import type { ComposeLocation } from '#shared/model/swarm/stack.ts'
 
 /** Converts offsets in a file's text to lines and columns. */
 export class SourceText {

@@ -1,6 +1,6 @@
 // Replaces `extends` with the settings of a service in the same or another file.
 import { isMap, type Pair } from 'yaml'
-import { dropKey, keyOf, mapIn, pairOf, textIn, textOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { dropKey, keyOf, mapIn, pairOf, textIn, textOf, valueOf } from '#shared/yaml/yamlNodes.ts'
 import { folderOf, resolveInFolder } from '../load/paths.ts'
 import { merge } from './mergeRules.ts'
 import { removeTagged } from './mergeTags.ts'

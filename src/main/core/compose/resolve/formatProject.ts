@@ -1,8 +1,8 @@
 // Writes a resolved document in the style of the project's first file.
 import { isDeepStrictEqual } from 'node:util'
 import { isCollection, isMap, isPair, isScalar, type YAMLMap } from 'yaml'
-import type { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { keyOf } from '../../../../shared/yaml/yamlNodes.ts'
+import type { YamlFile } from '#shared/yaml/yamlFile.ts'
+import { keyOf } from '#shared/yaml/yamlNodes.ts'
 import { expandRoot } from './projectReader.ts'
 
 /** A section or service that has not changed keeps its anchors and aliases. */

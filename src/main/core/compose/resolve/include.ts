@@ -1,6 +1,6 @@
 // Replaces `include` with the services, networks, volumes, secrets and configs of the included projects.
 import { isMap, type YAMLMap } from 'yaml'
-import { dropKey, ensureMap, keyOf, mapIn, textsOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { dropKey, ensureMap, keyOf, mapIn, textsOf, valueOf } from '#shared/yaml/yamlNodes.ts'
 import { cleanPath, folderOf, resolveInFolder } from '../load/paths.ts'
 import { inlineVariables, readIncludedVariables } from './includedVariables.ts'
 import { merge, toList } from './mergeRules.ts'

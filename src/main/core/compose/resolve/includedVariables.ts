@@ -1,10 +1,10 @@
 // An included project can have its own variables, but the resolved document has one set. Each value is therefore
 // written into the document as a default: `${NAME:-value}`.
 import { isMap, isScalar, visit, type YAMLMap } from 'yaml'
-import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
-import { keyOf, mapIn, seqIn } from '../../../../shared/yaml/yamlNodes.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
+import { keyOf, mapIn, seqIn } from '#shared/yaml/yamlNodes.ts'
 import { decodeText } from '../load/decodeText.ts'
-import { escapeDollars } from '../../../../shared/compose/parseEnvStatement.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { Problems } from '../load/problems.ts'
 import { readEnvFile } from '../load/variables.ts'
 import type { Scope } from './scope.ts'

@@ -1,16 +1,8 @@
 // Compose's rules for merging two definitions, which apply to later files, `extends` and `include` alike. By default,
 // mappings are merged, lists are joined, and any other value is replaced.
 import { isMap, isNode, isScalar, isSeq, Pair, YAMLMap, type YAMLSeq } from 'yaml'
-import {
-  keyOf,
-  list,
-  mapping,
-  plainScalar,
-  quoted,
-  textIn,
-  textOf,
-} from '../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../../../shared/compose/parseEnvStatement.ts'
+import { keyOf, list, mapping, plainScalar, quoted, textIn, textOf } from '#shared/yaml/yamlNodes.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { cleanPath } from '../load/paths.ts'
 import { resolvePlain } from '../load/scalars.ts'
 import type { Scope } from './scope.ts'

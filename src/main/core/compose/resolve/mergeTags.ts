@@ -1,6 +1,6 @@
 // `!reset` removes a value that an earlier definition set, and `!override` replaces it without merging.
 import { isMap, isNode, isSeq, type YAMLMap } from 'yaml'
-import { dropKey, keyOf, pairOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { dropKey, keyOf, pairOf } from '#shared/yaml/yamlNodes.ts'
 import { childPath, toMergeForm } from './mergeRules.ts'
 import type { Scope } from './scope.ts'
 

@@ -1,6 +1,6 @@
 // Removes the services that are in no active profile.
 import { isMap, type YAMLMap } from 'yaml'
-import { dropKey, keyOf, mapIn, textsOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { dropKey, keyOf, mapIn, textsOf, valueOf } from '#shared/yaml/yamlNodes.ts'
 
 /** @param isActive is called once for each profile, with the names of its services */
 export function applyProfiles(

@@ -1,14 +1,9 @@
 // Reads the documents of a project's files, and remembers which file each node came from.
 import { isMap, isNode, isScalar, Pair, visit, YAMLMap, type Node } from 'yaml'
-import type {
-  ComposeLocation,
-  ComposeProblem,
-  StackFile,
-  StackSource,
-} from '../../../../shared/model/swarm/stack.ts'
-import { MAX_FILE_CHARS } from '../../../../shared/text/sizeLimits.ts'
-import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { hasKey, plainScalar } from '../../../../shared/yaml/yamlNodes.ts'
+import type { ComposeLocation, ComposeProblem, StackFile, StackSource } from '#shared/model/swarm/stack.ts'
+import { MAX_FILE_CHARS } from '#shared/text/sizeLimits.ts'
+import { YamlFile } from '#shared/yaml/yamlFile.ts'
+import { hasKey, plainScalar } from '#shared/yaml/yamlNodes.ts'
 import { decodeText } from '../load/decodeText.ts'
 import { Problems } from '../load/problems.ts'
 import { readYaml } from '../load/readYaml.ts'

@@ -1,15 +1,7 @@
 // Paths in an included or extended file start at that file's folder. This makes them start at the project's folder.
 import { isMap, isScalar, type YAMLMap } from 'yaml'
-import {
-  hasKey,
-  mapIn,
-  plainScalar,
-  setKey,
-  textIn,
-  textOf,
-  valueOf,
-} from '../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../../../shared/compose/parseEnvStatement.ts'
+import { hasKey, mapIn, plainScalar, setKey, textIn, textOf, valueOf } from '#shared/yaml/yamlNodes.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { cleanPath, hasDriveLetter, normalizeMountSource } from '../load/paths.ts'
 import { toList } from './mergeRules.ts'
 import { expandPath, type Scope } from './scope.ts'

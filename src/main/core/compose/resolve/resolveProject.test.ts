@@ -1,9 +1,9 @@
 // The merge rules are compared with Compose in composeParity.test.ts. This covers what that comparison cannot see:
 // errors, limits, positions and unexpanded variables.
 import { describe, expect, it } from 'vitest'
-import { getPath } from '../../../../shared/util/json.ts'
-import { plainOf } from '../../../../shared/yaml/yamlNodes.ts'
-import { adapt, sourceOf, stackOf, textOf } from '../../../../testing/compose/swarmAdaptationFixture.ts'
+import { getPath } from '#shared/util/json.ts'
+import { plainOf } from '#shared/yaml/yamlNodes.ts'
+import { adapt, sourceOf, stackOf, textOf } from '#testing/compose/swarmAdaptationFixture.ts'
 import { loadStack } from '../loadStack.ts'
 import { ProjectFiles } from './projectReader.ts'
 import { resolveProject } from './resolveProject.ts'

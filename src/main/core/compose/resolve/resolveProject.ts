@@ -1,8 +1,8 @@
 // Resolves a project's files into one document with one definition per service, by Compose's rules. Variables stay
 // unexpanded, because their values may be secret. Nothing in this folder knows about Swarm.
 import { isNode, YAMLMap } from 'yaml'
-import type { ComposeLocation, ComposeProblem } from '../../../../shared/model/swarm/stack.ts'
-import { dropKey, textIn } from '../../../../shared/yaml/yamlNodes.ts'
+import type { ComposeLocation, ComposeProblem } from '#shared/model/swarm/stack.ts'
+import { dropKey, textIn } from '#shared/yaml/yamlNodes.ts'
 import { folderOf } from '../load/paths.ts'
 import type { Lookup } from '../load/variables.ts'
 import { applyExtends } from './extendsService.ts'

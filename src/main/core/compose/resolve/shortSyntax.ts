@@ -1,6 +1,6 @@
 // Splits ports and mounts into their parts, without expanding their variables.
 import { isMap } from 'yaml'
-import { textIn, textOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { textIn, textOf } from '#shared/yaml/yamlNodes.ts'
 import type { ComposePort } from '../composeFile.ts'
 import { parsePorts } from '../load/serviceAttachments.ts'
 

@@ -1,6 +1,6 @@
 // Files that the Docker CLI accepts but the daemon rejects, as observed on Engine 20.10 and 28.5.
 import { describe, expect, it } from 'vitest'
-import { outcomeOf, textSource } from '../../../../testing/compose/corpus/corpusSource.ts'
+import { outcomeOf, textSource } from '#testing/compose/corpus/corpusSource.ts'
 import { loadStack } from '../loadStack.ts'
 
 /**

@@ -1,8 +1,8 @@
 // Finds settings that the Docker CLI accepts but that make the daemon fail halfway through a deploy (verified
 // on Engine 20.10 and 28.5). They produce only warnings, because the file is valid and `docker stack deploy`
 // does not check these settings.
-import { joinWithOr } from '../../../../shared/compose/schemaShapes.ts'
-import { constraint } from '../../../../shared/services/serviceSpec.ts'
+import { joinWithOr } from '#shared/compose/schemaShapes.ts'
+import { constraint } from '#shared/services/serviceSpec.ts'
 import { isImageId } from '../../docker/imageReference.ts'
 import type { ComposeFile, ComposeService } from '../composeFile.ts'
 import { parseNanoCpus } from '../convert/deploySettings.ts'

@@ -1,12 +1,7 @@
 // Checks the type of a YAML value against the stack file schema, and builds the error messages for wrong
 // types.
-import {
-  joinWithOr,
-  type ScalarShape,
-  type Shape,
-  typeLabels,
-} from '../../../../shared/compose/schemaShapes.ts'
-import { assertNever } from '../../../../shared/errors.ts'
+import { joinWithOr, type ScalarShape, type Shape, typeLabels } from '#shared/compose/schemaShapes.ts'
+import { assertNever } from '#shared/errors.ts'
 import { type Path, formatKeyPath } from '../load/problems.ts'
 import type { Leaf, Tree } from '../load/yamlTree.ts'
 

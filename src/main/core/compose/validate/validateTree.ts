@@ -1,5 +1,5 @@
 // Validates a tree against the schema for one format version and reports every problem with its position.
-import { composeShape } from '../../../../shared/compose/composeKeys.ts'
+import { composeShape } from '#shared/compose/composeKeys.ts'
 import {
   type ListShape,
   type MapShape,
@@ -7,8 +7,8 @@ import {
   type ScalarShape,
   type Shape,
   describeShape,
-} from '../../../../shared/compose/schemaShapes.ts'
-import { assertNever } from '../../../../shared/errors.ts'
+} from '#shared/compose/schemaShapes.ts'
+import { assertNever } from '#shared/errors.ts'
 import { parseGoDuration } from '../load/units.ts'
 import { type Path, formatKeyPath, type Problems } from '../load/problems.ts'
 import type { Entry, ListTree, MapTree, Tree } from '../load/yamlTree.ts'

@@ -1,5 +1,5 @@
 // Warns about no-break spaces and about keys that Swarm accepts but ignores.
-import { serviceKeys } from '../../../../shared/compose/serviceKeys.ts'
+import { serviceKeys } from '#shared/compose/serviceKeys.ts'
 import type { Problems } from '../load/problems.ts'
 import { textsOf } from '../load/valueReader.ts'
 import { isNoNewPrivileges } from '../securityOptions.ts'

@@ -5,7 +5,7 @@ import type { Engine } from '../engine.ts'
 import { labelMap, parseRecord, text } from '../fieldSchemas.ts'
 import { isNotFound, orNull } from '../notFound.ts'
 import { getList, pathOf, post, remove, type Filters } from './request.ts'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { isOutOfSequence } from '../retryOnConflict.ts'
 import { trackWrites } from '../trackWrites.ts'
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from 'vitest'
-import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 import { orNull } from '../notFound.ts'
 import { listContainers } from './containers.ts'
 import { inspectRawVolume, removeVolume } from './volumes.ts'

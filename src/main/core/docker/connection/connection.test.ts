@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { toSocketPath } from '../../../../shared/text/localPath.ts'
-import { endpoint, type LinkState } from '../../../../shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import { toSocketPath } from '#shared/text/localPath.ts'
+import { endpoint, type LinkState } from '#shared/model/connection.ts'
 import { EngineConnection } from './connection.ts'
 import type { TransportDeps } from '../../dockerEndpoints/transportDeps.ts'
-import { FakeEngine, handshake } from '../../../../testing/engine/fakeEngine.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { FakeEngine, handshake } from '#testing/engine/fakeEngine.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -1,8 +1,8 @@
 // The lifecycle of a connection: connect, prompt the user, detect failures and reconnect. The UI shows its state.
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Endpoint, LinkState } from '../../../../shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Endpoint, LinkState } from '#shared/model/connection.ts'
 import { backoffMs } from './backoff.ts'
 import { addressOf } from '../../dockerEndpoints/endpoint.ts'
 import type { Engine } from '../engine.ts'

@@ -1,8 +1,8 @@
 // Runs one connection attempt under a timeout that pauses while the user answers a prompt.
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { PromptUser, Attempt } from '../../dockerEndpoints/transportDeps.ts'
 import { toAppError } from '../toAppError.ts'
-import { lowerFirst } from '../../../../shared/text/strings.ts'
+import { lowerFirst } from '#shared/text/strings.ts'
 
 /** Just under 10 s, so that the user waits less than 10 s in total for a connection attempt. */
 const ATTEMPT_TIMEOUT_MS = 9000

@@ -5,8 +5,8 @@ import {
   endpoint as endpointSchema,
   type Endpoint,
   type DiscoveredEndpoint,
-} from '../../../../shared/model/connection.ts'
-import { findDesktopTool } from '../../../../shared/swarm/capabilities.ts'
+} from '#shared/model/connection.ts'
+import { findDesktopTool } from '#shared/swarm/capabilities.ts'
 import { readDockerContexts, readDockerHost } from './dockerContexts.ts'
 import { addressOf, parseSshTarget } from '../../dockerEndpoints/endpoint.ts'
 import type { TransportDeps } from '../../dockerEndpoints/transportDeps.ts'

@@ -1,7 +1,7 @@
 import { afterEach, beforeAll, describe, expect, it } from 'vitest'
-import type { AppError } from '../../../../shared/errors.ts'
+import type { AppError } from '#shared/errors.ts'
 import { startHeartbeat } from './heartbeat.ts'
-import { sleep, startFastClock } from '../../../../testing/fastClock.ts'
+import { sleep, startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

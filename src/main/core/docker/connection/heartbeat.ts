@@ -1,9 +1,9 @@
 // Pings Docker regularly and reports the connection as dead if neither a response nor any other data arrives.
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { EngineLink } from '../transport/engineTransport.ts'
 import type { TransportDeps } from '../../dockerEndpoints/transportDeps.ts'
 import { toAppError } from '../toAppError.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 
 export interface HeartbeatTiming {
   /** The delay between a response and the next ping. */

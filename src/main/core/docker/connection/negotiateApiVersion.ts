@@ -1,9 +1,9 @@
 // Docker API version negotiation and ping.
 import http from 'node:http'
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { tryParseJson } from '../../platform/tryParseJson.ts'
-import { compareVersions } from '../../../../shared/util/compareVersions.ts'
+import { compareVersions } from '#shared/util/compareVersions.ts'
 
 /** The API version of Docker 20.10. Older versions do not support `GET /services?status=true`. */
 export const MIN_API_VERSION = '1.41'

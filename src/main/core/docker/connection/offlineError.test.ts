@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { endpoint } from '../../../../shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import { endpoint } from '#shared/model/connection.ts'
 import { attributeToOffline } from './offlineError.ts'
 
 const ssh = (host: string, ...jump: string[]) =>

@@ -1,7 +1,7 @@
 // Adds "This computer is offline" to connection errors. The OS can wrongly report that the computer is
 // offline, so that status is used only to explain a connection that has already failed.
-import { AppError, type ErrorCode } from '../../../../shared/errors.ts'
-import type { Endpoint } from '../../../../shared/model/connection.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
+import type { Endpoint } from '#shared/model/connection.ts'
 import { bareHost } from '../../dockerEndpoints/endpoint.ts'
 
 const NETWORK_ERRORS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([

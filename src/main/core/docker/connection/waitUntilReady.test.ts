@@ -1,7 +1,7 @@
 import Dockerode from 'dockerode'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { LinkState } from '../../../../shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import type { LinkState } from '#shared/model/connection.ts'
 import type { Engine } from '../engine.ts'
 import { waitUntilReady } from './waitUntilReady.ts'
 

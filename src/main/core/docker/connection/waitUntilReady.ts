@@ -1,6 +1,6 @@
 // Waits until a connection is ready, and then returns its engine. Throws if the connection fails.
-import { AppError } from '../../../../shared/errors.ts'
-import type { LinkState } from '../../../../shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import type { LinkState } from '#shared/model/connection.ts'
 import type { Engine } from '../engine.ts'
 import { toAppError } from '../toAppError.ts'
 

@@ -1,7 +1,7 @@
 // Converts Docker's errors for swarm init, join and leave to AppErrors by matching moby/swarmkit messages.
 // Secrets are redacted, because a message may contain the join token or unlock key and callers may log the
 // error.
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { withoutSecrets } from '../redactSecrets.ts'
 import { getDockerMessage } from '../toAppError.ts'
 import { toSwarmError } from '../swarmError.ts'

@@ -1,15 +1,15 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { Engine } from '../engine.ts'
 import {
   fakeEngine,
   type FakeEngine,
   type FakeRequest,
   type FakeResponse,
-} from '../../../../testing/engine/fakeEngine.ts'
-import { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
+} from '#testing/engine/fakeEngine.ts'
+import { FakeMachines } from '#testing/engine/fakeMachines.ts'
 import { initSwarm, joinSwarm, leaveSwarm, readJoinToken, readMembership } from './swarmMembership.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -1,9 +1,9 @@
 // Creates, joins and leaves a swarm. These requests go directly to Docker on the affected server, not to a
 // manager, because that server may not be part of a swarm.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Availability } from '../../../../shared/model/swarm/node.ts'
-import type { JoinRole } from '../../../../shared/model/swarm/swarm.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Availability } from '#shared/model/swarm/node.ts'
+import type { JoinRole } from '#shared/model/swarm/swarm.ts'
 import type { Engine } from '../engine.ts'
 import { redactSwarmSecrets } from '../redactSecrets.ts'
 import { rawRequest } from '../engineRequest.ts'

@@ -1,8 +1,8 @@
 // Reaches Docker over SSH by forwarding its socket, or by running `docker system dial-stdio` as a fallback.
 import { stripVTControlCharacters } from 'node:util'
-import { AppError } from '../../../../shared/errors.ts'
-import type { LinkVia, SshEndpoint } from '../../../../shared/model/connection.ts'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
+import { AppError } from '#shared/errors.ts'
+import type { LinkVia, SshEndpoint } from '#shared/model/connection.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 import { ChannelSocket, CommandEnded } from '../../ssh/channelSocket.ts'
 import { hopName, DEFAULT_DOCKER_SOCKET } from '../../dockerEndpoints/endpoint.ts'
 import { createEngineLink, type EngineLink } from './engineTransport.ts'

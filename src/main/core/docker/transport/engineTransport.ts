@@ -1,7 +1,7 @@
 // An open connection to a Docker engine, with its transport and liveness checks.
 import type { Duplex } from 'node:stream'
-import type { AppError } from '../../../../shared/errors.ts'
-import type { LinkVia } from '../../../../shared/model/connection.ts'
+import type { AppError } from '#shared/errors.ts'
+import type { LinkVia } from '#shared/model/connection.ts'
 import { createDockerClient } from './dockerClient.ts'
 import type { Engine } from '../engine.ts'
 import { TransportAgent } from './transportAgent.ts'

@@ -1,5 +1,5 @@
-import { assertNever } from '../../../../shared/errors.ts'
-import type { Endpoint, SshEndpoint } from '../../../../shared/model/connection.ts'
+import { assertNever } from '#shared/errors.ts'
+import type { Endpoint, SshEndpoint } from '#shared/model/connection.ts'
 import { runAttempt, type AttemptOptions } from '../connection/connectionAttempt.ts'
 import { addressOf } from '../../dockerEndpoints/endpoint.ts'
 import type { EngineLink } from './engineTransport.ts'

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { AuthContext } from 'ssh2'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Endpoint, LinkState } from '../../../../shared/model/connection.ts'
-import { keyPair } from '../../../../testing/docker/keyPairFixture.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Endpoint, LinkState } from '#shared/model/connection.ts'
+import { keyPair } from '#testing/docker/keyPairFixture.ts'
 import { EngineConnection } from '../connection/connection.ts'
 import { trustHostKey } from '../../ssh/hostKeys.ts'
 import type { TransportDeps } from '../../dockerEndpoints/transportDeps.ts'
@@ -17,10 +17,10 @@ import {
   getKeyFingerprint,
   startSshServer,
   type SshServer,
-} from '../../../../testing/docker/sshServerFixture.ts'
-import { FakeEngine, handshake } from '../../../../testing/engine/fakeEngine.ts'
+} from '#testing/docker/sshServerFixture.ts'
+import { FakeEngine, handshake } from '#testing/engine/fakeEngine.ts'
 import { testConnection } from '../connection/testConnection.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 let home = ''
 let deps: TransportDeps

@@ -1,8 +1,8 @@
 // An SSH connection to a host, including its jump hosts. It is reused for all traffic to that host.
 import type { Duplex } from 'node:stream'
-import { AppError } from '../../../../shared/errors.ts'
-import type { SshEndpoint } from '../../../../shared/model/connection.ts'
-import type { TerminalSize } from '../../../../shared/model/containers/terminal.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SshEndpoint } from '#shared/model/connection.ts'
+import type { TerminalSize } from '#shared/model/containers/terminal.ts'
 import type { Channel, TerminalChannel } from '../../ssh/hopClient.ts'
 import type { Attempt, TransportDeps } from '../../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../../store/endpointSecrets.ts'

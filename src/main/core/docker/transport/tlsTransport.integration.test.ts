@@ -8,12 +8,12 @@ import net from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { endpoint, type Endpoint } from '../../../../shared/model/connection.ts'
+import { endpoint, type Endpoint } from '#shared/model/connection.ts'
 import type { TransportDeps } from '../../dockerEndpoints/transportDeps.ts'
-import { FakeEngine, handshake } from '../../../../testing/engine/fakeEngine.ts'
+import { FakeEngine, handshake } from '#testing/engine/fakeEngine.ts'
 import { openTlsConnection } from './tlsTransport.ts'
 import { testConnection } from '../connection/testConnection.ts'
-import { needs } from '../../../../testing/platform/needs.ts'
+import { needs } from '#testing/platform/needs.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-tls-'))
 const pathOf = (name: string): string => join(folder, name)

@@ -4,11 +4,11 @@ import net from 'node:net'
 import type { Duplex } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { createDockerClient } from './dockerClient.ts'
 import { engineRequest } from '../engineRequest.ts'
 import { TransportAgent } from './transportAgent.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 import { createEngineLink } from './engineTransport.ts'
 
 async function createAgent(server: http.Server): Promise<TransportAgent> {

@@ -2,7 +2,7 @@
 import http from 'node:http'
 import type { Duplex } from 'node:stream'
 import { inspect } from 'node:util'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { NegotiatedVersions } from '../connection/negotiateApiVersion.ts'
 import { isQuickRequest, SocketRationer } from './socketRationer.ts'
 

@@ -1,6 +1,6 @@
 // Diffs two cluster states into a ClusterChange, and merges and splits changes.
 import { isDeepStrictEqual } from 'node:util'
-import type { ClusterChange, ClusterHealth } from '../../../../shared/state/cluster.ts'
+import type { ClusterChange, ClusterHealth } from '#shared/state/cluster.ts'
 import { isFullySynced, type ClusterState } from '../clusterState.ts'
 import { clusterHealth } from '../health/health.ts'
 

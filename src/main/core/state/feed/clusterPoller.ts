@@ -1,10 +1,10 @@
 // Keeps the cluster state up to date while connected. A Docker event triggers a poll of the affected
 // objects, and periodic polls detect changes for which Docker sends no event. Polls never overlap, and they run
 // less often if Docker responds slowly.
-import type { Network } from '../../../../shared/model/swarm/network.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import { listTasks } from '../../docker/api/services.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { ResponseComparer } from '../../docker/responseComparer.ts'

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import type { ClusterChange } from '../../../../shared/state/cluster.ts'
+import type { ClusterChange } from '#shared/state/cluster.ts'
 import { clusterHealth } from '../health/health.ts'
 import { normalizeClusterInfo } from '../records/clusterRecord.ts'
-import manager from '../../../../testing/data/engine/info.json' with { type: 'json' }
-import swarm from '../../../../testing/data/engine/swarm.json' with { type: 'json' }
-import { sampleNode, sampleService, sampleState, sampleTask } from '../../../../testing/state/samples.ts'
+import manager from '#testing/data/engine/info.json' with { type: 'json' }
+import swarm from '#testing/data/engine/swarm.json' with { type: 'json' }
+import { sampleNode, sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
 import { MAX_BATCHED_SERVICES } from '../read/tasksByService.ts'
 import { diffStates, mergeChanges, splitChange, toResetChange } from './clusterChanges.ts'
 import { delayAfterPoll } from './syncClusterState.ts'

@@ -1,8 +1,8 @@
 // Pure functions that apply a poll result to a snapshot and return the next snapshot.
-import type { Network } from '../../../../shared/model/swarm/network.ts'
-import type { NodeAccess, SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { localData, type Service, TEMPORARY_LABEL } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
+import type { NodeAccess, SwarmNode } from '#shared/model/swarm/node.ts'
+import { localData, type Service, TEMPORARY_LABEL } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import { clusterTime, countStates, selectRetainedTasks, type ClusterState } from '../clusterState.ts'
 import { noDataFacts, type DataFacts } from '../health/dataFacts.ts'
 import { evaluateService } from '../health/evaluateService.ts'

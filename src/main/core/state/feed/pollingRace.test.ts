@@ -1,7 +1,7 @@
 // Docker's replica counts and its tasks come from separate requests, so a task can start and exit between them.
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { fakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
-import { connected } from '../../../../testing/state/samples.ts'
+import { fakeSwarm } from '#testing/engine/fakeSwarm.ts'
+import { connected } from '#testing/state/samples.ts'
 import { noHistory } from '../read/services.ts'
 import { ClusterPoller } from './clusterPoller.ts'
 import { readCluster } from './readCluster.ts'

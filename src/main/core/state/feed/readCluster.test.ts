@@ -1,8 +1,8 @@
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { fakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
-import { rawNode, rawService, rawTask } from '../../../../testing/engine/swarmObjects.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import { fakeSwarm } from '#testing/engine/fakeSwarm.ts'
+import { rawNode, rawService, rawTask } from '#testing/engine/swarmObjects.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 import { readCluster } from './readCluster.ts'
 
 beforeAll(startFastClock)

@@ -1,7 +1,7 @@
 // Reads the full cluster state. This also runs after each reconnect, because Docker cannot replay all missed
 // events. In a large swarm, loading all tasks takes seconds. The services are therefore published first, and
 // the tasks are loaded on demand.
-import type { Service } from '../../../../shared/model/swarm/service.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 import { listTasks } from '../../docker/api/services.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { runInSlices, type SliceableWork } from '../../jobs/runInSlices.ts'
@@ -22,7 +22,7 @@ import {
   tasksByService,
 } from '../read/tasksByService.ts'
 import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
-import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
+import { waitAtMost } from '#shared/util/withTimeout.ts'
 
 export interface SyncResult {
   readonly snapshot: FeedSnapshot

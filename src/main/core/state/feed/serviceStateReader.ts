@@ -8,7 +8,7 @@ import { listRawServices } from '../read/rawServices.ts'
 import { IDS_PER_REQUEST, tasksByService } from '../read/tasksByService.ts'
 import { normalizeService } from '../records/serviceRecord.ts'
 import { withNodes, withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 
 interface ReaderDeps {
   engine(): Engine

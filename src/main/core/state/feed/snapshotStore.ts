@@ -1,7 +1,7 @@
 // Holds a cluster's latest snapshot and notifies subscribers when it is replaced.
 import { isDeepStrictEqual } from 'node:util'
-import type { LinkState } from '../../../../shared/model/connection.ts'
-import type { ClusterChange } from '../../../../shared/state/cluster.ts'
+import type { LinkState } from '#shared/model/connection.ts'
+import type { ClusterChange } from '#shared/state/cluster.ts'
 import { emptyClusterState, type ClusterState } from '../clusterState.ts'
 import { noDataFacts, type DataFacts } from '../health/dataFacts.ts'
 import { withRoleChanges } from '../health/roleChanges.ts'

@@ -1,7 +1,7 @@
 // Sends a subscriber the full cluster state, followed by each change. If the subscriber falls behind, the
 // pending changes are merged into one.
-import type { CoalescedSource } from '../../../../shared/contract/index.ts'
-import type { ClusterChange } from '../../../../shared/state/cluster.ts'
+import type { CoalescedSource } from '#shared/contract/index.ts'
+import type { ClusterChange } from '#shared/state/cluster.ts'
 import { mergeChanges, splitChange } from './clusterChanges.ts'
 import { WakeableTimer } from '../../jobs/wakeableTimer.ts'
 

@@ -1,6 +1,6 @@
 // Keeps one cluster's state in sync. It subscribes to Docker events, reads the full state once, and then
 // polls until an error occurs.
-import type { SwarmEvent } from '../../../../shared/state/cluster.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { streamEvents, withoutScope, type ScopedEvent } from '../read/events.ts'
 import { findTasksToInspect } from '../health/healthCheckInspector.ts'
@@ -10,7 +10,7 @@ import type { FeedSnapshot } from './feedSnapshot.ts'
 import { type WakeableTimer } from '../../jobs/wakeableTimer.ts'
 import { readCluster } from './readCluster.ts'
 import type { TaskPollScheduler } from './taskPollScheduler.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 
 /** A short delay before each poll, so that a burst of events triggers only one poll. */
 const EVENT_DEBOUNCE_MS = 60

@@ -1,9 +1,9 @@
 // Runs `syncClusterState` while the connection is up. Starts over after a failure, and reports why the cluster
 // cannot be read.
-import { AppError } from '../../../../shared/errors.ts'
-import type { LinkState } from '../../../../shared/model/connection.ts'
-import type { SwarmEvent } from '../../../../shared/state/cluster.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { AppError } from '#shared/errors.ts'
+import type { LinkState } from '#shared/model/connection.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { pause } from '#shared/util/pause.ts'
 import type { Log } from '../../deps.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { toSwarmError } from '../../docker/swarmError.ts'

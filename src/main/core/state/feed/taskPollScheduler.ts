@@ -1,9 +1,9 @@
 // Decides which services need their tasks polled. Swarm emits no task events, and polling all tasks would
 // overload the managers. So each poll covers the changed, unstable and watched services, plus one stable
 // service in rotation.
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { memoize } from '../../../../shared/util/memoize.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import { MAX_BATCHED_SERVICES } from '../read/tasksByService.ts'
 
 /** After a change, a service is included in every poll for this long. */

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { runTemporaryService } from '../../containers/temporaryService.ts'
 import { normalizeService } from '../records/serviceRecord.ts'
 import { withServices } from './feedSnapshot.ts'

@@ -1,7 +1,7 @@
 // Finds the replicas that Swarm has given up on, although their service should keep running.
-import { runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { isUnexpectedExit } from '../../../../shared/services/taskExits.ts'
+import { runsToCompletion, type Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { isUnexpectedExit } from '#shared/services/taskExits.ts'
 import { getSlotKey, newestPerSlot } from '../taskOrder.ts'
 import { hasEnded } from '../taskPhase.ts'
 

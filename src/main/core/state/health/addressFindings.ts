@@ -1,7 +1,7 @@
 // Reports nodes whose address has changed, and nodes that were cloned.
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { getNodeAddress } from '../../../../shared/model/swarm/node.ts'
-import { findPinnedNodeReference } from '../../../../shared/swarm/lostNode.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { getNodeAddress } from '#shared/model/swarm/node.ts'
+import { findPinnedNodeReference } from '#shared/swarm/lostNode.ts'
 import { hostOf } from '../../docker/membership/savedSwarmAddresses.ts'
 import { describeAddressFix } from '../../hosts/lostAddress.ts'
 import type { ClonedNode, ClusterState } from '../clusterState.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { LinkState } from '../../../../shared/model/connection.ts'
+import type { LinkState } from '#shared/model/connection.ts'
 import { stabilizeConnectionState } from './clusterSummary.ts'
 
 const error = { code: 'ssh.unreachable', message: '', hint: '', retryable: true } as const

@@ -1,10 +1,10 @@
 // Summarizes a cluster for cards and badges: overall health and a few counts.
-import type { ConnectionSummary } from '../../../../shared/state/cluster.ts'
-import type { LinkState } from '../../../../shared/model/connection.ts'
-import { isWaitingOnNode, type TaskPhase } from '../../../../shared/model/swarm/task.ts'
+import type { ConnectionSummary } from '#shared/state/cluster.ts'
+import type { LinkState } from '#shared/model/connection.ts'
+import { isWaitingOnNode, type TaskPhase } from '#shared/model/swarm/task.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { clusterHealth } from './health.ts'
-import { memoize } from '../../../../shared/util/memoize.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import { clusterStatistics } from '../statistics.ts'
 
 /** The summary fields derived from the cluster state. The omitted fields come from problems, alerts and metrics. */

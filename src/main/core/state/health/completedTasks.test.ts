@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { withServices, withTasks } from '../feed/feedSnapshot.ts'
 import { clusterHealth } from './health.ts'
-import { sampleManager, sampleService, sampleState, sampleTask } from '../../../../testing/state/samples.ts'
+import { sampleManager, sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
 
 const migrate = sampleService({ running: 0, desired: 1, restart: 'on-failure' })
 const at = (second: number) => ({ createdAt: `2026-01-31T10:00:0${second}Z` })

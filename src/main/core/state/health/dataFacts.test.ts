@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { localData, type Service, type ServiceData } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { sampleNode, sampleService, sampleState, sampleTask } from '../../../../testing/state/samples.ts'
+import { localData, type Service, type ServiceData } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { sampleNode, sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
 import { withDataFacts } from '../feed/feedSnapshot.ts'
 import { noDataFacts, type DataFacts, type DataMove } from './dataFacts.ts'
 import { serviceFindings } from './serviceFindings.ts'
-import { needsPin } from '../../../../shared/swarm/dataPin.ts'
+import { needsPin } from '#shared/swarm/dataPin.ts'
 import { getServiceData } from '../records/mountsRecord.ts'
 
 const day = (number: number): string => `2026-03-0${number}T00:00:00.000Z`

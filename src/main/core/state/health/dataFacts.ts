@@ -1,21 +1,16 @@
 // Combines a service's spec and tasks with what Docker does not know about its data: the file systems of its host
 // paths, and the moves and restores that Swarmdeck made.
-import type { FormerEntry, SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import {
-  localData,
-  type Service,
-  type ServiceData,
-  type WithoutData,
-} from '../../../../shared/model/swarm/service.ts'
-import { mayStillRun, type Task } from '../../../../shared/model/swarm/task.ts'
+import type { FormerEntry, SwarmNode } from '#shared/model/swarm/node.ts'
+import { localData, type Service, type ServiceData, type WithoutData } from '#shared/model/swarm/service.ts'
+import { mayStillRun, type Task } from '#shared/model/swarm/task.ts'
 import {
   classifyMount,
   type HostPathInfo,
   isAmbiguousFileSystem,
   suggestsShare,
-} from '../../../../shared/storage/classifyMount.ts'
-import { isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { memoize } from '../../../../shared/util/memoize.ts'
+} from '#shared/storage/classifyMount.ts'
+import { isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import type { DataHistory } from './dataHistory.ts'
 
 interface Copy {

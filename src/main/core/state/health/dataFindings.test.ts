@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { resolveAmbiguousPin } from '../../../../shared/swarm/dataPin.ts'
-import { sampleNode, sampleService, sampleState, sampleTask } from '../../../../testing/state/samples.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { resolveAmbiguousPin } from '#shared/swarm/dataPin.ts'
+import { sampleNode, sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
 import { checkDataLocation } from './dataFindings.ts'
 
 const service = sampleService({

@@ -1,8 +1,8 @@
 // Reports a service that runs without its data, and offers the pins that resolve it.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { localData, type Service } from '../../../../shared/model/swarm/service.ts'
-import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
-import { replaces } from '../../../../shared/swarm/nodeIdentity.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { localData, type Service } from '#shared/model/swarm/service.ts'
+import { eligibleNodes } from '#shared/swarm/constraintMatch.ts'
+import { replaces } from '#shared/swarm/nodeIdentity.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { finding, type HealthFinding } from './finding.ts'
 

@@ -1,11 +1,11 @@
 // Tracks the nodes on which each replica has written local data. Docker keeps only a few tasks, so the history is
 // saved, and each evaluation continues it.
 import { z } from 'zod'
-import { essentialLocalData, type Service, type WithoutData } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { isConfigFile } from '../../../../shared/storage/classifyMount.ts'
-import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
-import { isPinned, ownConstraints } from '../../../../shared/swarm/dataPin.ts'
+import { essentialLocalData, type Service, type WithoutData } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { isConfigFile } from '#shared/storage/classifyMount.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { isPinned, ownConstraints } from '#shared/swarm/dataPin.ts'
 import { currentNodeId, isLocalPath, listLocalSources, wasRestored, type DataContext } from './dataFacts.ts'
 import { hasFailedAtStart, neverStarted } from './restarts.ts'
 

@@ -1,8 +1,8 @@
 // Reports what an unfinished deploy left behind: a failed migration, new files, or services that were never created.
-import { isRunOnce } from '../../../../shared/model/swarm/service.ts'
-import { isStackStopped } from '../../../../shared/model/swarm/stoppedService.ts'
-import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
-import { joinNames } from '../../../../shared/text/strings.ts'
+import { isRunOnce } from '#shared/model/swarm/service.ts'
+import { isStackStopped } from '#shared/model/swarm/stoppedService.ts'
+import { serviceSeverity } from '#shared/services/serviceSeverity.ts'
+import { joinNames } from '#shared/text/strings.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { finding, type HealthFinding } from './finding.ts'
 

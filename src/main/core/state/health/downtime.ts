@@ -1,9 +1,9 @@
 // A service that was running, and has had no running task for three minutes, is down. This rule limits the grace
 // periods of `replicas.ts`, which add up. A repeated outage gets only 30 seconds. Deploys do not use this module.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { DEFAULT_STOP_GRACE_MS, type Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { isExpectedExit, isUnexpectedExit } from '../../../../shared/services/taskExits.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { DEFAULT_STOP_GRACE_MS, type Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { isExpectedExit, isUnexpectedExit } from '#shared/services/taskExits.ts'
 import {
   DEFAULT_HEALTH_CHECK_MS,
   getEarliestStart,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { sampleNetwork } from '../../../../testing/shared/samples.ts'
-import { sampleNode, sampleService, sampleState, sampleTask } from '../../../../testing/state/samples.ts'
+import { sampleNetwork } from '#testing/shared/samples.ts'
+import { sampleNode, sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
 import { engineBugFindings } from './engineBugFindings.ts'
 
 function findBugs(versions: readonly string[], { encrypted = false, taskNodes = 2, error = '' }) {

@@ -1,8 +1,8 @@
 // Reports the known bugs of Docker Engine that affect this cluster's tasks.
-import { memoize } from '../../../../shared/util/memoize.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Network } from '../../../../shared/model/swarm/network.ts'
+import { memoize } from '#shared/util/memoize.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
 import { describeEncryptionConflict, hasEngineBug, type EngineBug } from '../../docker/engineBugs.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { finding, type HealthFinding } from './finding.ts'

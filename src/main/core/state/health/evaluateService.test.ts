@@ -1,10 +1,10 @@
 // Most of these tests cover situations in which Docker's replica counts are misleading.
 import { describe, expect, it } from 'vitest'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import { evaluateService } from './evaluateService.ts'
 import { updateExits, noExits, type Exits } from './restarts.ts'
-import { sampleNode, sampleService, sampleTask } from '../../../../testing/state/samples.ts'
+import { sampleNode, sampleService, sampleTask } from '#testing/state/samples.ts'
 
 const start = Date.parse('2026-01-31T10:00:00Z')
 const time = (second: number): string => new Date(start + second * 1000).toISOString()

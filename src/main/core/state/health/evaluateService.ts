@@ -1,10 +1,10 @@
 // Evaluates a service's replica counts and health from its tasks, their nodes and the time. Docker's counts
 // are not enough: they include tasks on down nodes, and surplus tasks can hide missing replicas.
-import { eligibleNodes, meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { isJob, isRunOnce, runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
-import { mayStillRun, type Task } from '../../../../shared/model/swarm/task.ts'
-import { hasHealthCheck, isServer, isTimer } from '../../../../shared/services/taskExits.ts'
+import { eligibleNodes, meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { isJob, isRunOnce, runsToCompletion, type Service } from '#shared/model/swarm/service.ts'
+import { mayStillRun, type Task } from '#shared/model/swarm/task.ts'
+import { hasHealthCheck, isServer, isTimer } from '#shared/services/taskExits.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import { findTasksOnOldCopies, withFileSystems, type DataContext } from './dataFacts.ts'
 import { continueHistory, findLeftData } from './dataHistory.ts'
@@ -13,12 +13,12 @@ import { explainServiceState, findUnresolvedFailures, withProgress } from './exp
 import { getEffectiveUpdateState } from './pausedUpdate.ts'
 import { getNextRunTime, hasExited, isIdle, readReplicas, START_GRACE_MS, type Replica } from './replicas.ts'
 import { detectCrashLoop, getCurrentExits, countRestarts, type Exits } from './restarts.ts'
-import { findMissingImage, MISSING_IMAGE_REMEDY } from '../../../../shared/apps/missingImage.ts'
-import { describeConstraints } from '../../../../shared/swarm/imageConstraint.ts'
+import { findMissingImage, MISSING_IMAGE_REMEDY } from '#shared/apps/missingImage.ts'
+import { describeConstraints } from '#shared/swarm/imageConstraint.ts'
 import { serviceHealthOf } from './serviceHealth.ts'
 import { findUnavailableNodes } from './unavailableNodes.ts'
 import { hasEnded } from '../taskPhase.ts'
-import { isStopped } from '../../../../shared/model/swarm/stoppedService.ts'
+import { isStopped } from '#shared/model/swarm/stoppedService.ts'
 
 export interface EvaluationContext extends DataContext {
   readonly exits: Exits

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { remedyFor } from './taskFailure.ts'
 import { explainServiceState } from './explainServiceState.ts'
-import { sampleNode, sampleService, sampleTask } from '../../../../testing/state/samples.ts'
+import { sampleNode, sampleService, sampleTask } from '#testing/state/samples.ts'
 import { describeSchedulingError } from './schedulingError.ts'
 
 const nodes = new Map([['node1', sampleNode({ id: 'node1', hostname: 'alpha' })]])

@@ -1,18 +1,18 @@
 // Uses a service's tasks to explain why the service is not in its desired state. Includes Docker's own
 // message.
-import { assertNever } from '../../../../shared/errors.ts'
-import { findMissingImage, MISSING_IMAGE_REMEDY } from '../../../../shared/apps/missingImage.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { isHeldBack, type Task } from '../../../../shared/model/swarm/task.ts'
+import { assertNever } from '#shared/errors.ts'
+import { findMissingImage, MISSING_IMAGE_REMEDY } from '#shared/apps/missingImage.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { isHeldBack, type Task } from '#shared/model/swarm/task.ts'
 import {
   getRestartDelayMs,
   hasLongRestartDelay,
   isExpectedExit,
   isUnexpectedExit,
   type ExitRules,
-} from '../../../../shared/services/taskExits.ts'
-import { formatListener, readRelayedPorts } from '../../../../shared/network/portRelay.ts'
+} from '#shared/services/taskExits.ts'
+import { formatListener, readRelayedPorts } from '#shared/network/portRelay.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import type { Downtime } from './downtime.ts'
 import {

@@ -1,4 +1,4 @@
-import type { HealthReason } from '../../../../shared/state/cluster.ts'
+import type { HealthReason } from '#shared/state/cluster.ts'
 
 /**
  * The severity `ongoing` means that a condition is intentional or still in its grace period. Such findings

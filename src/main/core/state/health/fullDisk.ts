@@ -1,10 +1,10 @@
 // Describes what fills a node's disk, and offers the action that frees the most space.
-import type { NodeDisk } from '../../../../shared/model/nodeConnection.ts'
-import { LOG_LIMIT } from '../../../../shared/services/logLimit.ts'
-import type { LogSetting } from '../../../../shared/services/serviceChange.ts'
-import { defaultPruneOptions } from '../../../../shared/storage/prunePlan.ts'
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import { HOUR_MS, MIB } from '../../../../shared/util/unitSizes.ts'
+import type { NodeDisk } from '#shared/model/nodeConnection.ts'
+import { LOG_LIMIT } from '#shared/services/logLimit.ts'
+import type { LogSetting } from '#shared/services/serviceChange.ts'
+import { defaultPruneOptions } from '#shared/storage/prunePlan.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { HOUR_MS, MIB } from '#shared/util/unitSizes.ts'
 import type { HealthFinding } from './finding.ts'
 
 export interface DiskContents {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { UNTIL_RESOLVED } from '../../../../shared/state/alert.ts'
-import type { Problem } from '../../../../shared/state/problem.ts'
-import { sampleManager, sampleNode, sampleService, sampleState } from '../../../../testing/state/samples.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { UNTIL_RESOLVED } from '#shared/state/alert.ts'
+import type { Problem } from '#shared/state/problem.ts'
+import { sampleManager, sampleNode, sampleService, sampleState } from '#testing/state/samples.ts'
 import { clusterHealth } from './health.ts'
 import { groupProblems } from './groupProblems.ts'
 

@@ -1,12 +1,12 @@
 // Turns findings, failures and alerts into one row per cause.
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { isTaskProblem } from '../../../../shared/services/serviceSeverity.ts'
-import type { ClusterHealth, HealthReason } from '../../../../shared/state/cluster.ts'
-import { isDeployProblem } from '../../../../shared/state/deployProblem.ts'
-import { isCounted, type Problem, type ProblemRow } from '../../../../shared/state/problem.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { isTaskProblem } from '#shared/services/serviceSeverity.ts'
+import type { ClusterHealth, HealthReason } from '#shared/state/cluster.ts'
+import { isDeployProblem } from '#shared/state/deployProblem.ts'
+import { isCounted, type Problem, type ProblemRow } from '#shared/state/problem.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { getFindingKey } from './finding.ts'
-import { blamesService } from '../../../../shared/state/legacyText.ts'
+import { blamesService } from '#shared/state/legacyText.ts'
 
 export interface ProblemSources {
   /** Failures, open alerts and the host's outage. Of several with one key, the first is shown. */

@@ -1,15 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { clusterHealth } from './health.ts'
 import { normalizeService } from '../records/serviceRecord.ts'
-import {
-  sampleManager,
-  sampleNode,
-  sampleService,
-  sampleState,
-  sampleTask,
-} from '../../../../testing/state/samples.ts'
+import { sampleManager, sampleNode, sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
 
 const kinds = (list: readonly { kind: string }[]): string[] => list.map((each) => each.kind)
 const updating = {

@@ -1,8 +1,8 @@
 // Evaluates a cluster's health from its state, without contacting Docker. Each problem is reported as a
 // finding. The UI, the REST API, Prometheus metrics and notifications all use these findings.
-import { majority } from '../../../../shared/swarm/majority.ts'
-import type { ClusterHealth, HealthReason } from '../../../../shared/state/cluster.ts'
-import { findDnsNameConflicts } from '../../../../shared/network/dnsNameConflicts.ts'
+import { majority } from '#shared/swarm/majority.ts'
+import type { ClusterHealth, HealthReason } from '#shared/state/cluster.ts'
+import { findDnsNameConflicts } from '#shared/network/dnsNameConflicts.ts'
 import { addressFindings } from './addressFindings.ts'
 import { withDeployFindings } from './deployFindings.ts'
 import { engineBugFindings } from './engineBugFindings.ts'
@@ -12,7 +12,7 @@ import { isChangingRole } from './roleChanges.ts'
 import { serviceFindings } from './serviceFindings.ts'
 import { networkFindings } from './networkFindings.ts'
 import type { ClusterState } from '../clusterState.ts'
-import { memoize } from '../../../../shared/util/memoize.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import {
   meshCause,
   meshRemedy,
@@ -23,7 +23,7 @@ import {
 import { shareFindings } from './shareFindings.ts'
 import { siteFindings } from './siteFindings.ts'
 import { describeExpiry, describePressure } from './resourcePressure.ts'
-import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
 import { shareLocationFindings } from './shareLocationFindings.ts'
 import { missingMountFindings } from './missingMounts.ts'
 

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { sampleService, sampleTask } from '../../../../testing/state/samples.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleService, sampleTask } from '#testing/state/samples.ts'
 import { HealthCheckInspector } from './healthCheckInspector.ts'
 
 const service = sampleService({ restart: 'on-failure' })

@@ -1,16 +1,16 @@
 // Finds tasks stopped by a failed health check. If an unhealthy container exits with 0 when Docker stops
 // it, its task is `complete` and has no error, like a finished migration. Only the container shows the cause.
 import { z } from 'zod'
-import { hasJobLabel, isJob, type Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { getRunMs, isTimer } from '../../../../shared/services/taskExits.ts'
+import { hasJobLabel, isJob, type Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { getRunMs, isTimer } from '#shared/services/taskExits.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { list, numberOrZero, text } from '../../docker/fieldSchemas.ts'
 import { inspectContainer, readContainerLogs } from '../../docker/api/containers.ts'
 import { isNotFound } from '../../docker/notFound.ts'
 import { newestPerSlot } from '../taskOrder.ts'
 import { failsToResolveItself, isUnhealthy, PROBABLY_UNHEALTHY, UNHEALTHY } from './taskFailure.ts'
-import { abortAfter, waitAtMost } from '../../../../shared/util/withTimeout.ts'
+import { abortAfter, waitAtMost } from '#shared/util/withTimeout.ts'
 
 export const INSPECT_TIMEOUT_MS = 8_000
 const RETRY_DELAY_MS = 60_000

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { MISSING_IMAGE_REMEDY } from '../../../../shared/apps/missingImage.ts'
-import { explainPlacement } from '../../../../shared/state/explainPlacement.ts'
-import { sampleNode, sampleService, sampleTask } from '../../../../testing/state/samples.ts'
+import { MISSING_IMAGE_REMEDY } from '#shared/apps/missingImage.ts'
+import { explainPlacement } from '#shared/state/explainPlacement.ts'
+import { sampleNode, sampleService, sampleTask } from '#testing/state/samples.ts'
 import { explainServiceState } from './explainServiceState.ts'
 
 const label = 'swarmdeck.app.shop_build.102ac52e29e5'

@@ -1,6 +1,6 @@
 // Explains why a mount failed. Docker appends the kernel's errno message to its own error message.
-import type { MountOutcome } from '../../../../shared/model/data/networkShare.ts'
-import { maskMountError } from '../../../../shared/storage/volumeOptions.ts'
+import type { MountOutcome } from '#shared/model/data/networkShare.ts'
+import { maskMountError } from '#shared/storage/volumeOptions.ts'
 
 export interface MountFailure {
   readonly outcome: MountOutcome

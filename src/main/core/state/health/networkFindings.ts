@@ -1,15 +1,11 @@
 // Reports packet loss between nodes. Broken paths to or from the same node are grouped, so that one blocked
 // port is reported once instead of once per peer.
-import type { HealthReason } from '../../../../shared/state/cluster.ts'
-import {
-  formatTraffic,
-  isSavedByDefault,
-  type BrokenRoute,
-} from '../../../../shared/model/setup/networkTest.ts'
-import { findUnreachableServices } from '../../../../shared/network/unreachableServices.ts'
-import { memoize } from '../../../../shared/util/memoize.ts'
+import type { HealthReason } from '#shared/state/cluster.ts'
+import { formatTraffic, isSavedByDefault, type BrokenRoute } from '#shared/model/setup/networkTest.ts'
+import { findUnreachableServices } from '#shared/network/unreachableServices.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import type { ClusterState } from '../clusterState.ts'
-import { joinNames } from '../../../../shared/text/strings.ts'
+import { joinNames } from '#shared/text/strings.ts'
 
 type NetworkFinding = Pick<
   HealthReason,

@@ -1,15 +1,15 @@
 // Reports nodes that are down, drained or paused, or that run different Docker versions.
-import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { imageLabelPrefix } from '../../../../shared/swarm/imageConstraint.ts'
+import { getNodeAddress, type SwarmNode } from '#shared/model/swarm/node.ts'
+import { imageLabelPrefix } from '#shared/swarm/imageConstraint.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { areManagersUnknown } from '../staleRaftAddress.ts'
 import { finding, type HealthFinding } from './finding.ts'
 import type { LostNodeResult } from './resourcePressure.ts'
 import { isChangingRole } from './roleChanges.ts'
-import { resolveAmbiguousPin } from '../../../../shared/swarm/dataPin.ts'
-import { hostnameKey, replaces } from '../../../../shared/swarm/nodeIdentity.ts'
-import { isWaitingForNode } from '../../../../shared/swarm/lostNode.ts'
-import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
+import { resolveAmbiguousPin } from '#shared/swarm/dataPin.ts'
+import { hostnameKey, replaces } from '#shared/swarm/nodeIdentity.ts'
+import { isWaitingForNode } from '#shared/swarm/lostNode.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
 
 export function nodeFindings(state: ClusterState): HealthFinding[] {
   const probes = new Map(

@@ -1,10 +1,10 @@
 // Docker pauses an update if a new task exits early, even with code 0. It keeps that state until the next update,
 // even after every task has been replaced.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service, UpdateState } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { isExpectedExit, isTimer } from '../../../../shared/services/taskExits.ts'
-import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service, UpdateState } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { isExpectedExit, isTimer } from '#shared/services/taskExits.ts'
+import { eligibleNodes } from '#shared/swarm/constraintMatch.ts'
 import { hasEnded } from '../taskPhase.ts'
 import { hasExited, type Replica } from './replicas.ts'
 import { LOOP_WINDOW_MS } from './restarts.ts'

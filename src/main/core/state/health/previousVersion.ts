@@ -1,6 +1,6 @@
 // Uses the task history to decide whether a rollback would return to a version that could not start.
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import { getSlotKey } from '../taskOrder.ts'
 
 const MIN_LIFETIME_MS = 30_000

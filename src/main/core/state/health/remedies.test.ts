@@ -1,9 +1,9 @@
 // Tests when a remedy is offered. remedies.lab.ts tests that the remedies work.
 import { describe, expect, it } from 'vitest'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { MIB } from '../../../../shared/util/unitSizes.ts'
-import { sampleNode, sampleService, sampleState, sampleTask } from '../../../../testing/state/samples.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { MIB } from '#shared/util/unitSizes.ts'
+import { sampleNode, sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { explainServiceState } from './explainServiceState.ts'
 import { describeFullDisk, type DiskContents } from './fullDisk.ts'

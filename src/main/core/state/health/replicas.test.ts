@@ -1,9 +1,9 @@
 // Each state that must stay quiet is followed by the similar states that are problems.
 import { describe, expect, it } from 'vitest'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
-import { sampleNode, sampleService, sampleTask } from '../../../../testing/state/samples.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { serviceSeverity } from '#shared/services/serviceSeverity.ts'
+import { sampleNode, sampleService, sampleTask } from '#testing/state/samples.ts'
 import { evaluateService } from './evaluateService.ts'
 import { noExits, updateExits } from './restarts.ts'
 

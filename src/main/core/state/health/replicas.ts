@@ -1,6 +1,6 @@
 // Reads the state of each replica from its tasks, for health, deploys, node updates and previews.
-import { DEFAULT_STOP_GRACE_MS, type Service } from '../../../../shared/model/swarm/service.ts'
-import { isHeldBack, type Task } from '../../../../shared/model/swarm/task.ts'
+import { DEFAULT_STOP_GRACE_MS, type Service } from '#shared/model/swarm/service.ts'
+import { isHeldBack, type Task } from '#shared/model/swarm/task.ts'
 import {
   getRestartDelayMs,
   hasLongRestartDelay,
@@ -9,7 +9,7 @@ import {
   isUnexpectedExit,
   PULL_GRACE_MS,
   type ExitRules,
-} from '../../../../shared/services/taskExits.ts'
+} from '#shared/services/taskExits.ts'
 import { getSlotKey } from '../taskOrder.ts'
 
 export type ReplicaRules = ExitRules & Pick<Service, 'stopGraceMs'>

@@ -1,7 +1,7 @@
 // Describes node and service problems that are detected from metrics, such as a full disk or CPU throttling.
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import type { HealthReason } from '../../../../shared/state/cluster.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import type { HealthReason } from '#shared/state/cluster.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { describeFullDisk, type DiskDetails } from './fullDisk.ts'
 

@@ -1,10 +1,10 @@
 // Tracks unexpected task exits and detects crash loops. Swarm keeps only the last few tasks of each slot (the
 // task history limit, 5 by default), so earlier exits are remembered here.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { isJob, type CrashLoop, type Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { isUnexpectedExit, type ExitRules } from '../../../../shared/services/taskExits.ts'
-import { MINUTE_MS } from '../../../../shared/util/unitSizes.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { isJob, type CrashLoop, type Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { isUnexpectedExit, type ExitRules } from '#shared/services/taskExits.ts'
+import { MINUTE_MS } from '#shared/util/unitSizes.ts'
 import { describeTaskFailure, getExitCause, isUnhealthy, type ExitCause } from './taskFailure.ts'
 import { getSlotKey } from '../taskOrder.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { connected, sampleManager, sampleNode, sampleState } from '../../../../testing/state/samples.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { connected, sampleManager, sampleNode, sampleState } from '#testing/state/samples.ts'
 import { SnapshotStore } from '../feed/snapshotStore.ts'
 
 const worker = sampleNode({ id: 'n2' })

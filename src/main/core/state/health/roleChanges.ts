@@ -1,7 +1,7 @@
 // Raft lists a new manager before the leader has contacted it, and Docker reports it as unreachable until then.
 // A demoted manager is disconnected before it leaves the list. Both cases look like a failed manager, so
 // this module compares snapshots to find the nodes whose role has just changed.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import type { ClusterState } from '../clusterState.ts'
 
 const ROLE_CHANGE_GRACE_MS = 60_000

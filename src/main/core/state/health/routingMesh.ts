@@ -1,8 +1,8 @@
 // Finds nodes on which virtual IPs or published ports do not work, and explains the causes.
-import { nonDatabasePorts } from '../../../../shared/databases/databasePorts.ts'
-import type { MeshCause, MeshResult } from '../../../../shared/model/setup/networkTest.ts'
-import { defaultVerifyImage } from '../../../../shared/model/setup/setupChoices.ts'
-import { byName } from '../../../../shared/text/naturalSort.ts'
+import { nonDatabasePorts } from '#shared/databases/databasePorts.ts'
+import type { MeshCause, MeshResult } from '#shared/model/setup/networkTest.ts'
+import { defaultVerifyImage } from '#shared/model/setup/setupChoices.ts'
+import { byName } from '#shared/text/naturalSort.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { finding, type HealthFinding } from './finding.ts'
 

@@ -1,6 +1,6 @@
 // Explains "no suitable node (…)" errors. Each filter in SwarmKit's scheduler has its own message.
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { describeConstraints } from '../../../../shared/swarm/imageConstraint.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { describeConstraints } from '#shared/swarm/imageConstraint.ts'
 
 type ScheduledService = Pick<Service, 'constraints' | 'ports'> & Partial<Pick<Service, 'needs'>>
 

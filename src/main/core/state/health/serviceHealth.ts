@@ -1,5 +1,5 @@
 // Derives a service's health from its update state and its desired and running replicas.
-import type { Service, ServiceHealth } from '../../../../shared/model/swarm/service.ts'
+import type { Service, ServiceHealth } from '#shared/model/swarm/service.ts'
 
 type ServiceCounts = Pick<
   Service,

@@ -1,16 +1,16 @@
 // Reports problems with mounted network shares. Problems are grouped by file server, because the shares of
 // one server usually fail together.
-import type { HealthReason } from '../../../../shared/state/cluster.ts'
+import type { HealthReason } from '#shared/state/cluster.ts'
 import {
   shareMove,
   type ShareMove,
   isNearlyFull,
   usedPercent,
   type MountedShare,
-} from '../../../../shared/model/data/networkShare.ts'
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+} from '#shared/model/data/networkShare.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
 import type { ClusterState } from '../clusterState.ts'
-import { volumeNames, type Service } from '../../../../shared/model/swarm/service.ts'
+import { volumeNames, type Service } from '#shared/model/swarm/service.ts'
 import { STALE_REMEDY } from './mountFailure.ts'
 
 type ShareFinding = Pick<HealthReason, 'severity' | 'kind' | 'subject' | 'text' | 'because' | 'remedy'> &

@@ -1,12 +1,12 @@
 // Reports share volumes that point to more than one location, and changes of location that did not finish.
-import { volumeNames } from '../../../../shared/model/swarm/service.ts'
-import { isStopped } from '../../../../shared/model/swarm/stoppedService.ts'
-import { readUnfinishedMoves } from '../../../../shared/storage/shareLocation.ts'
-import { memoize } from '../../../../shared/util/memoize.ts'
+import { volumeNames } from '#shared/model/swarm/service.ts'
+import { isStopped } from '#shared/model/swarm/stoppedService.ts'
+import { readUnfinishedMoves } from '#shared/storage/shareLocation.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { finding, type HealthFinding } from './finding.ts'
 import { listNames, offerRelocation } from './shareFindings.ts'
-import { shareMove } from '../../../../shared/model/data/networkShare.ts'
+import { shareMove } from '#shared/model/data/networkShare.ts'
 
 /** The cluster state does not show whether an operation is still running. */
 const UNFINISHED_AFTER_MS = 120_000

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
 import { checkShareMounts, findShareHang, parseMounts } from './shareMounts.ts'
 
 const { signal } = new AbortController()

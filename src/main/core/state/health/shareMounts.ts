@@ -1,10 +1,10 @@
 // Checks the NFS and CIFS volumes that are mounted on one node. It uses shell commands instead of the Docker
 // API, because Docker cannot list volumes while a share is hanging.
-import { AppError } from '../../../../shared/errors.ts'
-import type { MountedShare } from '../../../../shared/model/data/networkShare.ts'
-import { mountOption } from '../../../../shared/storage/shareOptions.ts'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import type { MountedShare } from '#shared/model/data/networkShare.ts'
+import { mountOption } from '#shared/storage/shareOptions.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { Host, Shell } from '../../hosts/host.ts'
 import { hungShareRemedy, listNames } from './shareFindings.ts'
 import { runAsRootIfPossible } from '../../hosts/runAsRootIfPossible.ts'

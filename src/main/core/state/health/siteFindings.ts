@@ -1,7 +1,7 @@
 // Reports websites that are down or whose certificate expires soon. Problems are grouped by service. If the
 // reverse proxy has failed, all of its sites are reported as one problem.
-import type { HealthReason } from '../../../../shared/state/cluster.ts'
-import type { MonitoredSite } from '../../../../shared/model/apps/site.ts'
+import type { HealthReason } from '#shared/state/cluster.ts'
+import type { MonitoredSite } from '#shared/model/apps/site.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { listNames } from './shareFindings.ts'
 

@@ -1,11 +1,11 @@
 // Translates the many different Docker errors for failed or rejected tasks into plain language.
-import { isLocalImage } from '../../../../shared/apps/localImages.ts'
-import { describeMissingImage, MISSING_IMAGE_REMEDY } from '../../../../shared/apps/missingImage.ts'
-import type { PublishedPort, Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
+import { isLocalImage } from '#shared/apps/localImages.ts'
+import { describeMissingImage, MISSING_IMAGE_REMEDY } from '#shared/apps/missingImage.ts'
+import type { PublishedPort, Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import { parseMountFailure, mountRemedy, STALE_HANDLE } from './mountFailure.ts'
-import { withoutDigest } from '../../../../shared/text/strings.ts'
-import { isPoolOverlapError } from '../../../../shared/network/addresses.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
+import { isPoolOverlapError } from '#shared/network/addresses.ts'
 import { parseImage } from '../../docker/imageReference.ts'
 import { classifyPullFailure, isPullFailure } from '../../images/pullFailure.ts'
 

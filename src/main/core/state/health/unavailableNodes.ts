@@ -1,9 +1,9 @@
 // Traces a service's missing replicas back to nodes that are down, drained or paused.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { mayStillRun, type Task } from '../../../../shared/model/swarm/task.ts'
-import { compileConstraint } from '../../../../shared/swarm/constraintMatch.ts'
-import { memoize } from '../../../../shared/util/memoize.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { mayStillRun, type Task } from '#shared/model/swarm/task.ts'
+import { compileConstraint } from '#shared/swarm/constraintMatch.ts'
+import { memoize } from '#shared/util/memoize.ts'
 import { getSlotKey, newestPerSlot } from '../taskOrder.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>

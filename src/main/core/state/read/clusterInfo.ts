@@ -1,6 +1,6 @@
 // Reads cluster-wide information from the connected manager.
-import { AppError } from '../../../../shared/errors.ts'
-import type { ClusterInfo } from '../../../../shared/state/cluster.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ClusterInfo } from '#shared/state/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { readInfo, inspectSwarm } from '../../docker/api/system.ts'
 import { isManagerTimeout } from '../leaderElection.ts'

@@ -1,7 +1,7 @@
 // Reads past and live Docker events.
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmEvent } from '../../../../shared/state/cluster.ts'
-import { SERVICE_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { SERVICE_ID_LABEL } from '#shared/util/dockerLabels.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestStream } from '../../docker/readRequests.ts'
 import { jsonLines } from './jsonLines.ts'

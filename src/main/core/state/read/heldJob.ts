@@ -1,8 +1,8 @@
 // Converts a run-once service's spec to and from the form in which Docker does not run it.
-import { LAST_RUN_LABEL } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import { withPath } from '../../../../shared/util/json.ts'
+import { LAST_RUN_LABEL } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { withPath } from '#shared/util/json.ts'
 
 const REPLICAS = ['Mode', 'Replicated', 'Replicas']
 

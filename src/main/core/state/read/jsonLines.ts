@@ -1,6 +1,6 @@
 // Parses newline-delimited JSON, as sent by /events.
 import type { Readable } from 'node:stream'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { toSwarmError } from '../../docker/swarmError.ts'
 
 /**

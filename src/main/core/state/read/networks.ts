@@ -1,5 +1,5 @@
-import { byName } from '../../../../shared/text/naturalSort.ts'
-import type { Network } from '../../../../shared/model/swarm/network.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { listRawNetworks } from '../../docker/api/networks.ts'
 import { normalizeNetwork } from '../records/networkRecord.ts'

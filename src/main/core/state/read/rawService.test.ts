@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { rawSpec } from './rawService.ts'
 
 const sent = {

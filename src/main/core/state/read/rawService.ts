@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { Engine } from '../../docker/engine.ts'
 import { inspectService } from './services.ts'
 import { parseRawObject } from '../../docker/fieldSchemas.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 
 const numeric = z.number()
 

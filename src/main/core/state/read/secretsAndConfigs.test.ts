@@ -1,6 +1,6 @@
 // A rollback needs the secrets that the service used before its last update.
 import { afterEach, expect, it } from 'vitest'
-import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 import { findMissingObjects } from '../../../features/services/rollBack.ts'
 import { listObjects } from './secretsAndConfigs.ts'
 

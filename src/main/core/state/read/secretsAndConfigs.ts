@@ -1,7 +1,7 @@
 // Reads secrets and configs, with the services that use them.
-import { byName } from '../../../../shared/text/naturalSort.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { ObjectKind, SwarmObject } from '../../../../shared/model/swarm/secretOrConfig.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ObjectKind, SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { isIdPrefix } from './nodes.ts'
 import { collectFromServices } from './rawServices.ts'

@@ -1,11 +1,11 @@
 // Converts a service's spec to and from the form that it has while its stack is stopped.
 import { z } from 'zod'
-import { getSavedReplicas, STOPPED_CONSTRAINT } from '../../../../shared/model/swarm/stoppedService.ts'
-import { parseJsonLabel } from '../../../../shared/swarm/jsonLabel.ts'
-import { withPath } from '../../../../shared/util/json.ts'
-import { STOPPED_LABEL } from '../../../../shared/model/swarm/service.ts'
-import { RELOCATING_LABEL } from '../../../../shared/storage/shareLocation.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import { getSavedReplicas, STOPPED_CONSTRAINT } from '#shared/model/swarm/stoppedService.ts'
+import { parseJsonLabel } from '#shared/swarm/jsonLabel.ts'
+import { withPath } from '#shared/util/json.ts'
+import { STOPPED_LABEL } from '#shared/model/swarm/service.ts'
+import { RELOCATING_LABEL } from '#shared/storage/shareLocation.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 
 /** Docker deletes the tasks of a stopped service, which are its only record of where the data is. */
 const LOCATION_LABEL = 'swarmdeck.stopped.data'

@@ -1,5 +1,5 @@
 // Reads the tasks of one service or one node, never the full task list.
-import type { Task } from '../../../../shared/model/swarm/task.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { getNode, listNodes } from './nodes.ts'
 import { listTasks } from '../../docker/api/services.ts'

@@ -1,8 +1,8 @@
 // Reads the tasks of several services at once, for both background polling and individual requests.
-import { recordOf, textOf } from '../../../../shared/util/json.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
+import { recordOf, textOf } from '#shared/util/json.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { listTasks } from '../../docker/api/services.ts'
 import { requestItems } from '../../docker/readRequests.ts'

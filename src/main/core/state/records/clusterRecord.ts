@@ -1,9 +1,9 @@
 // Parses GET /info and GET /swarm into a ClusterInfo, or into an error if the swarm cannot be read.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { createNoQuorumError } from '../../docker/swarmError.ts'
 import { findSwarmCondition } from '../../docker/toAppError.ts'
-import type { ClusterInfo } from '../../../../shared/state/cluster.ts'
+import type { ClusterInfo } from '#shared/state/cluster.ts'
 import { createDamagedStateError, isRaftStateDamaged } from '../damagedRaftState.ts'
 import { describeExpiredCertificate } from '../expiredCertificate.ts'
 import { flag, list, oneOf, parseRecord, text, numberOrZero } from '../../docker/fieldSchemas.ts'

@@ -1,6 +1,6 @@
 // Parses an event from GET /events into a SwarmEvent.
 import { z } from 'zod'
-import type { SwarmEvent } from '../../../../shared/state/cluster.ts'
+import type { SwarmEvent } from '#shared/state/cluster.ts'
 import { describeEvent } from '../describeEvent.ts'
 import { labelMap, oneOf, parseRecord, text, numberOrZero } from '../../docker/fieldSchemas.ts'
 

@@ -1,8 +1,8 @@
 // Recognizes named volumes and host folders that a service can leave behind. They are still backed up and moved.
-import { isDatabaseImage } from '../../../../shared/databases/databasePorts.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import type { MountFacts } from '../../../../shared/storage/classifyMount.ts'
-import { cleanPath } from '../../../../shared/storage/hostPaths.ts'
+import { isDatabaseImage } from '#shared/databases/databasePorts.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import type { MountFacts } from '#shared/storage/classifyMount.ts'
+import { cleanPath } from '#shared/storage/hostPaths.ts'
 
 const LOG_OR_CACHE = /^\/var\/log(?:\/|$)|[/._-]caches?(?:\/|$)/i
 

@@ -1,16 +1,16 @@
 // Parses a service's mounts and determines which of them store data on a node. Missing fields are tolerated.
 import { z } from 'zod'
-import type { ServiceData } from '../../../../shared/model/swarm/service.ts'
-import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
+import type { ServiceData } from '#shared/model/swarm/service.ts'
+import { volumeKind } from '#shared/storage/shareOptions.ts'
 import {
   classifyMount,
   hostPathOf,
   type HostPathInfo,
   type MountFacts,
-} from '../../../../shared/storage/classifyMount.ts'
-import { cleanSource } from '../../../../shared/storage/hostPaths.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import { locationOf } from '../../../../shared/storage/shareLocation.ts'
+} from '#shared/storage/classifyMount.ts'
+import { cleanSource } from '#shared/storage/hostPaths.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { locationOf } from '#shared/storage/shareLocation.ts'
 import { findLogsAndCaches } from './logsAndCaches.ts'
 
 const text = z

@@ -1,6 +1,6 @@
 // Parses the extra fields of GET /networks/{id}?verbose=true, from the manager or from any node.
 import { z } from 'zod'
-import type { NetworkDetails } from '../../../../shared/model/swarm/network.ts'
+import type { NetworkDetails } from '#shared/model/swarm/network.ts'
 import { flag, labelMap, list, parseRecord, text } from '../../docker/fieldSchemas.ts'
 
 const detailsRecord = z.object({

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Network } from '../../../../shared/model/swarm/network.ts'
+import type { Network } from '#shared/model/swarm/network.ts'
 import { flag, labelMap, list, oneOf, parseRecord, stackOf, text } from '../../docker/fieldSchemas.ts'
 
 const networkRecord = z.object({

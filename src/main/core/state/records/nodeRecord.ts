@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { labelMap, list, oneOf, parseRecord, text, version, numberOrZero } from '../../docker/fieldSchemas.ts'
 import { genericResources } from './placementRequirementsRecord.ts'
 

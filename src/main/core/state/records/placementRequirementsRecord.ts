@@ -1,6 +1,6 @@
 // Parses a task's placement requirements, and the generic resources of nodes and tasks.
 import { z } from 'zod'
-import type { TaskNeeds } from '../../../../shared/model/swarm/service.ts'
+import type { TaskNeeds } from '#shared/model/swarm/service.ts'
 import { list, text, numberOrZero } from '../../docker/fieldSchemas.ts'
 
 /**

@@ -1,20 +1,20 @@
 // Uses real responses from a three-node swarm on Engine 20.10, and variants from newer and older versions.
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { network } from '../../../../shared/model/swarm/network.ts'
-import { swarmNode } from '../../../../shared/model/swarm/node.ts'
-import { service } from '../../../../shared/model/swarm/service.ts'
-import { task } from '../../../../shared/model/swarm/task.ts'
-import { clusterInfo, swarmEvent } from '../../../../shared/state/cluster.ts'
+import { AppError } from '#shared/errors.ts'
+import { network } from '#shared/model/swarm/network.ts'
+import { swarmNode } from '#shared/model/swarm/node.ts'
+import { service } from '#shared/model/swarm/service.ts'
+import { task } from '#shared/model/swarm/task.ts'
+import { clusterInfo, swarmEvent } from '#shared/state/cluster.ts'
 import { checkManager, normalizeClusterInfo } from './clusterRecord.ts'
 import { normalizeEvent } from './eventRecord.ts'
-import events from '../../../../testing/data/engine/events.json' with { type: 'json' }
-import info from '../../../../testing/data/engine/info.json' with { type: 'json' }
-import networks from '../../../../testing/data/engine/networks.json' with { type: 'json' }
-import nodes from '../../../../testing/data/engine/nodes.json' with { type: 'json' }
-import services from '../../../../testing/data/engine/services.json' with { type: 'json' }
-import swarm from '../../../../testing/data/engine/swarm.json' with { type: 'json' }
-import tasks from '../../../../testing/data/engine/tasks.json' with { type: 'json' }
+import events from '#testing/data/engine/events.json' with { type: 'json' }
+import info from '#testing/data/engine/info.json' with { type: 'json' }
+import networks from '#testing/data/engine/networks.json' with { type: 'json' }
+import nodes from '#testing/data/engine/nodes.json' with { type: 'json' }
+import services from '#testing/data/engine/services.json' with { type: 'json' }
+import swarm from '#testing/data/engine/swarm.json' with { type: 'json' }
+import tasks from '#testing/data/engine/tasks.json' with { type: 'json' }
 import { normalizeNetwork } from './networkRecord.ts'
 import { normalizeNode } from './nodeRecord.ts'
 import { normalizeService, getServiceFingerprint } from './serviceRecord.ts'

@@ -1,8 +1,8 @@
 // Parses secrets and configs, and the references to them in service specs.
 import { z } from 'zod'
-import type { ObjectKind, ObjectUser, SwarmObject } from '../../../../shared/model/swarm/secretOrConfig.ts'
-import { TEMPORARY_LABEL } from '../../../../shared/model/swarm/service.ts'
-import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
+import type { ObjectKind, ObjectUser, SwarmObject } from '#shared/model/swarm/secretOrConfig.ts'
+import { TEMPORARY_LABEL } from '#shared/model/swarm/service.ts'
+import { versionOf } from '#shared/swarm/secretAndConfigVersions.ts'
 import { labelMap, list, parseRecord, stackOf, text, numberOrZero } from '../../docker/fieldSchemas.ts'
 
 const driver = z.object({ Name: text }).nullish()

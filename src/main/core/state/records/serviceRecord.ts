@@ -1,9 +1,9 @@
 // Parses a service from GET /services?status=true. The `reason` field, which explains why a service is
 // unhealthy, is filled in later from the service's tasks.
 import { z } from 'zod'
-import { isTraefik } from '../../../../shared/network/proxyService.ts'
-import { databaseKindOf, databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
-import type { DatabaseStorage } from '../../../../shared/model/data/databaseStorage.ts'
+import { isTraefik } from '#shared/network/proxyService.ts'
+import { databaseKindOf, databaseStorage } from '#shared/databases/databaseStorage.ts'
+import type { DatabaseStorage } from '#shared/model/data/databaseStorage.ts'
 import {
   DEFAULT_RESTART_DELAY_MS,
   DEFAULT_STOP_GRACE_MS,
@@ -11,7 +11,7 @@ import {
   type Service,
   type ServiceMode,
   updateState,
-} from '../../../../shared/model/swarm/service.ts'
+} from '#shared/model/swarm/service.ts'
 import { serviceHealthOf } from '../health/serviceHealth.ts'
 import {
   labelMap,
@@ -27,10 +27,10 @@ import {
 import { readEntryPoints } from './traefikEntryPoints.ts'
 import { getServiceData, mountsRecord } from './mountsRecord.ts'
 import { requirementsRecord } from './placementRequirementsRecord.ts'
-import { readExposureFacts } from '../../../../shared/state/serviceExposure.ts'
-import { readRouteFacts } from '../../../../shared/network/traefikSettings.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import { getPath, recordOf } from '../../../../shared/util/json.ts'
+import { readExposureFacts } from '#shared/state/serviceExposure.ts'
+import { readRouteFacts } from '#shared/network/traefikSettings.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { getPath, recordOf } from '#shared/util/json.ts'
 
 const portRecord = z.object({
   Protocol: oneOf(['tcp', 'udp', 'sctp'], 'tcp'),

@@ -1,8 +1,8 @@
 // Parses a task from GET /tasks. The response has only service and node ids, so the caller supplies the names.
 import { z } from 'zod'
-import type { ServiceMode } from '../../../../shared/model/swarm/service.ts'
-import { taskState, type Task } from '../../../../shared/model/swarm/task.ts'
-import { cleanSource } from '../../../../shared/storage/hostPaths.ts'
+import type { ServiceMode } from '#shared/model/swarm/service.ts'
+import { taskState, type Task } from '#shared/model/swarm/task.ts'
+import { cleanSource } from '#shared/storage/hostPaths.ts'
 import { withoutMountPasswords } from '../health/mountFailure.ts'
 import { taskPhaseOf } from '../taskPhase.ts'
 import { oneOf, parseRecord, text, version } from '../../docker/fieldSchemas.ts'

@@ -1,9 +1,9 @@
 // Reads Traefik's entry points from its arguments or environment variables. Entry points that are defined in
 // a configuration file cannot be detected.
 import { z } from 'zod'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 import { list } from '../../docker/fieldSchemas.ts'
-import { parseTraefikArgs, parseTraefikEnv } from '../../../../shared/network/traefikOptions.ts'
+import { parseTraefikArgs, parseTraefikEnv } from '#shared/network/traefikOptions.ts'
 
 const containerRecord = z.object({ Command: list(z.string()), Args: list(z.string()), Env: list(z.string()) })
 

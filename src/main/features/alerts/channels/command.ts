@@ -1,5 +1,5 @@
-import { AppError } from '../../../../shared/errors.ts'
-import { runProcess, sanitizeShellVariable } from '../../../core/platform/processes.ts'
+import { AppError } from '#shared/errors.ts'
+import { runProcess, sanitizeShellVariable } from '#core/platform/processes.ts'
 import type { Message } from '../alertMessage.ts'
 import { MAX_RESPONSE_LENGTH } from './deliveryError.ts'
 

@@ -1,4 +1,4 @@
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 
 export const MAX_RESPONSE_LENGTH = 300
 const MAX_RETRY_AFTER_MS = 3_600_000

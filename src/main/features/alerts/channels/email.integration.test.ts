@@ -5,9 +5,9 @@ import tls from 'node:tls'
 import type { SMTPServerOptions } from 'smtp-server'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { isOnPath } from '../../../../../scripts/lab/debianPackages.ts'
-import { sampleMessage } from '../../../../testing/alerts/sampleMessage.ts'
-import { createCertificate, startSmtpServer } from '../../../../testing/alerts/smtpServer.ts'
-import { needs } from '../../../../testing/platform/needs.ts'
+import { sampleMessage } from '#testing/alerts/sampleMessage.ts'
+import { createCertificate, startSmtpServer } from '#testing/alerts/smtpServer.ts'
+import { needs } from '#testing/platform/needs.ts'
 import { sendEmail } from './email.ts'
 
 async function start(options: SMTPServerOptions = {}, { isTrusted = true, name = 'IP:127.0.0.1' } = {}) {

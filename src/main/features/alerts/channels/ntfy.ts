@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { EndpointOf } from '../../../../shared/state/channelEndpoint.ts'
+import type { EndpointOf } from '#shared/state/channelEndpoint.ts'
 import { splitTitle, type Message } from '../alertMessage.ts'
 import { deliveryError, quoteResponse } from './deliveryError.ts'
 import { post } from './post.ts'

@@ -1,5 +1,5 @@
 import { deliveryError } from './deliveryError.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 
 const TIMEOUT_MS = 10_000
 

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { channelChange } from '../../../../shared/state/alert.ts'
-import { telegramEndpoint } from '../../../../testing/alerts/fakeTelegram.ts'
-import { emailEndpoint } from '../../../../testing/alerts/smtpServer.ts'
-import { openInstance } from '../../../../testing/alwaysOnHost/hostFixture.ts'
-import { alertStoreOf } from '../../../../testing/alwaysOnHost/storedAlerts.ts'
+import { channelChange } from '#shared/state/alert.ts'
+import { telegramEndpoint } from '#testing/alerts/fakeTelegram.ts'
+import { emailEndpoint } from '#testing/alerts/smtpServer.ts'
+import { openInstance } from '#testing/alwaysOnHost/hostFixture.ts'
+import { alertStoreOf } from '#testing/alwaysOnHost/storedAlerts.ts'
 import { readEndpoint, toPublicFields } from './savedEndpoint.ts'
 
 const email = { ...emailEndpoint, name: 'Mail' }

@@ -1,6 +1,6 @@
 // Stores a channel's credentials together with their server. The desktop app and the browser host share the
 // settings but not the secrets, so the settings may name a server that this process has no credentials for.
-import type { AlertChannel } from '../../../../shared/state/alert.ts'
+import type { AlertChannel } from '#shared/state/alert.ts'
 import {
   channelEndpoint,
   channelSettings,
@@ -8,8 +8,8 @@ import {
   isSameServer,
   listCredentials,
   type ChannelEndpoint,
-} from '../../../../shared/state/channelEndpoint.ts'
-import { owners, type Secrets } from '../../../core/store/secrets.ts'
+} from '#shared/state/channelEndpoint.ts'
+import { owners, type Secrets } from '#core/store/secrets.ts'
 
 type PublicFields = Pick<AlertChannel, 'kind' | 'target' | 'settings'>
 

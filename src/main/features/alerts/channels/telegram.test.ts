@@ -1,12 +1,7 @@
 import { inspect } from 'node:util'
 import { expect, it, vi } from 'vitest'
-import {
-  BLOCKED_CHAT,
-  fakeTelegram,
-  telegramEndpoint,
-  UPGRADED_GROUP,
-} from '../../../../testing/alerts/fakeTelegram.ts'
-import { sampleMessage } from '../../../../testing/alerts/sampleMessage.ts'
+import { BLOCKED_CHAT, fakeTelegram, telegramEndpoint, UPGRADED_GROUP } from '#testing/alerts/fakeTelegram.ts'
+import { sampleMessage } from '#testing/alerts/sampleMessage.ts'
 import { findTelegramChats, sendToTelegram } from './telegram.ts'
 
 const { token } = telegramEndpoint

@@ -1,6 +1,6 @@
 // Calls Telegram's Bot API. The bot's token is part of each URL.
 import { z } from 'zod'
-import type { EndpointOf } from '../../../../shared/state/channelEndpoint.ts'
+import type { EndpointOf } from '#shared/state/channelEndpoint.ts'
 import type { Message } from '../alertMessage.ts'
 import { deliveryError, quoteResponse, rateLimitError } from './deliveryError.ts'
 import { post } from './post.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { sampleMessage } from '../../../../testing/alerts/sampleMessage.ts'
+import { sampleMessage } from '#testing/alerts/sampleMessage.ts'
 import { callWebhook } from './webhook.ts'
 
 const message = { ...sampleMessage(['w1 is down']), text: 'w1 is down\nSince noon.' }

@@ -1,5 +1,5 @@
 import { unescape } from 'node:querystring'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { Message } from '../alertMessage.ts'
 import { MAX_RESPONSE_LENGTH, rateLimitError } from './deliveryError.ts'
 import { post } from './post.ts'

@@ -1,16 +1,11 @@
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest'
-import type { Client } from '../../../../shared/contract/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import {
-  fakeHost,
-  openInstance,
-  reportVersion,
-  waitForEnd,
-} from '../../../../testing/alwaysOnHost/hostFixture.ts'
-import { openLinkedApps, until, windowOf } from '../../../../testing/alwaysOnHost/linkedApps.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import * as configs from '../../../core/docker/api/internalConfigs.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { pause } from '#shared/util/pause.ts'
+import { fakeHost, openInstance, reportVersion, waitForEnd } from '#testing/alwaysOnHost/hostFixture.ts'
+import { openLinkedApps, until, windowOf } from '#testing/alwaysOnHost/linkedApps.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import * as configs from '#core/docker/api/internalConfigs.ts'
 import { HostConnection } from '../hostConnection.ts'
 import { readRules } from '../ruleHandover.ts'
 

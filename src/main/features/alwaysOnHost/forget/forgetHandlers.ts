@@ -1,9 +1,9 @@
 // Forget host: returns the rules from this computer's copy, so that it needs no response from the host.
 import { randomUUID } from 'node:crypto'
-import type { Handlers } from '../../../../shared/contract/index.ts'
-import { isLive } from '../../../../shared/model/connection.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import { consequence, formatList, pluralize } from '../../../core/actions/previewText.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import { isLive } from '#shared/model/connection.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { consequence, formatList, pluralize } from '#core/actions/previewText.ts'
 import type { RuleTransfer } from '../../automation/index.ts'
 import type { HostConnection } from '../hostConnection.ts'
 import type { RoutingDeps } from '../routing/route.ts'
@@ -12,7 +12,7 @@ import type { Handovers } from '../ruleHandover.ts'
 import type { ForgottenHosts } from './forgottenHosts.ts'
 import { toReturnedRule } from './returnedRule.ts'
 import { stopOrder } from './stopOrder.ts'
-import { addAuditEntry } from '../../../core/store/addAuditEntry.ts'
+import { addAuditEntry } from '#core/store/addAuditEntry.ts'
 
 interface ForgetDeps extends Pick<
   RoutingDeps,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { automationState } from '../../../../shared/state/automation.ts'
-import { stub } from '../../../../testing/stub.ts'
+import { automationState } from '#shared/state/automation.ts'
+import { stub } from '#testing/stub.ts'
 import type { Directory } from '../routing/destinationDirectory.ts'
 import { toReturnedRule } from './returnedRule.ts'
 

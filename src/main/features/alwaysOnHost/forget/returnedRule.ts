@@ -1,6 +1,6 @@
 // Converts the stored copy of a host's rule into a local rule. The copy can be weeks old.
-import type { MovedRule } from '../../../../shared/state/alwaysOn.ts'
-import { automationRule, type AutomationState } from '../../../../shared/state/automation.ts'
+import type { MovedRule } from '#shared/state/alwaysOn.ts'
+import { automationRule, type AutomationState } from '#shared/state/automation.ts'
 import {
   listDestinationNames,
   renameDestinations,

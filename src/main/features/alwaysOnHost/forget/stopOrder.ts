@@ -1,14 +1,14 @@
 // A stop order is a record in the swarm that tells a forgotten host to stop working for that swarm. It is named after
 // the host's connection ID, so it affects neither a colleague's host nor a replacement with the same hostname.
-import type { Client } from '../../../../shared/contract/index.ts'
-import { firstOf } from '../../../../shared/util/streams.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import type { Core } from '../../../core/core.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { firstOf } from '#shared/util/streams.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import type { Core } from '#core/core.ts'
 import {
   createInternalConfig,
   listInternalConfigs,
   removeInternalConfig,
-} from '../../../core/docker/api/internalConfigs.ts'
+} from '#core/docker/api/internalConfigs.ts'
 import { readRules } from '../ruleHandover.ts'
 
 const TIMEOUT_MS = 15_000

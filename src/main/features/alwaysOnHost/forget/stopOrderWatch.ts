@@ -1,11 +1,11 @@
 // Runs on the always-on host. After each gap in a cluster's connection, its rules wait until the swarm is known to
 // have no stop order for this host.
-import type { Client } from '../../../../shared/contract/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { isLive } from '../../../../shared/model/connection.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import type { Core } from '../../../core/core.ts'
-import type { ClusterFeed } from '../../../core/state/clusterFeed.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { isLive } from '#shared/model/connection.ts'
+import { pause } from '#shared/util/pause.ts'
+import type { Core } from '#core/core.ts'
+import type { ClusterFeed } from '#core/state/clusterFeed.ts'
 import { stopOrder } from './stopOrder.ts'
 
 const RETRY_DELAY_MS = 5_000

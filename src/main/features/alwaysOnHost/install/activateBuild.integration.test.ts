@@ -1,16 +1,16 @@
 // @module-tag linux
 import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
-import { createSandboxHost } from '../../../../testing/docker/sandboxHost.ts'
-import { NODE_VERSION } from '../../../core/platform/nodeVersions.ts'
-import { ScriptLines } from '../../../core/hosts/scriptOutputLines.ts'
+import { createSandboxHost } from '#testing/docker/sandboxHost.ts'
+import { NODE_VERSION } from '#core/platform/nodeVersions.ts'
+import { ScriptLines } from '#core/hosts/scriptOutputLines.ts'
 import {
   BUILD_DIR_PREFIX,
   DATA_DIR,
   INSTALL_DIR,
   UNIT_FILE,
   UPDATE_DIR,
-} from '../../../core/platform/servicePaths.ts'
+} from '#core/platform/servicePaths.ts'
 import { activateBuild } from './activateBuild.ts'
 import { NODE_PATH } from './nodeRuntime.ts'
 

@@ -1,15 +1,9 @@
 // Switches the service to an uploaded build, and back if that build does not start. The switch runs on the server as
 // a systemd unit of its own, so that it finishes even if this computer goes to sleep.
-import { AppError } from '../../../../shared/errors.ts'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import { ScriptLines } from '../../../core/hosts/scriptOutputLines.ts'
-import {
-  DATA_DIR,
-  INSTALL_DIR,
-  STATE_DIR,
-  UNIT_FILE,
-  UPDATE_DIR,
-} from '../../../core/platform/servicePaths.ts'
+import { AppError } from '#shared/errors.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { ScriptLines } from '#core/hosts/scriptOutputLines.ts'
+import { DATA_DIR, INSTALL_DIR, STATE_DIR, UNIT_FILE, UPDATE_DIR } from '#core/platform/servicePaths.ts'
 import type { Installation, Server } from './inspectServer.ts'
 import { NODE_DIR, NODE_PATH } from './nodeRuntime.ts'
 

@@ -1,16 +1,16 @@
 // Runs one install, update or uninstall at a time, and reports its steps. These tasks are not operations, because they
 // belong to no cluster.
-import type { Caller } from '../../../../shared/contract/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { HostTaskResult } from '../../../../shared/state/alwaysOn.ts'
-import type { OperationStep } from '../../../../shared/state/operation.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import { runSteps, type Step, type StepsSummary } from '../../../core/actions/steps.ts'
-import { withProgress, type ReportProgress } from '../../../core/actions/withProgress.ts'
-import type { Core } from '../../../core/core.ts'
-import { watchChanges } from '../../../core/jobs/watchChanges.ts'
-import { addAuditEntry } from '../../../core/store/addAuditEntry.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { HostTaskResult } from '#shared/state/alwaysOn.ts'
+import type { OperationStep } from '#shared/state/operation.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import { runSteps, type Step, type StepsSummary } from '#core/actions/steps.ts'
+import { withProgress, type ReportProgress } from '#core/actions/withProgress.ts'
+import type { Core } from '#core/core.ts'
+import { watchChanges } from '#core/jobs/watchChanges.ts'
+import { addAuditEntry } from '#core/store/addAuditEntry.ts'
 
 export interface HostTask {
   readonly steps: readonly Step[]

@@ -1,7 +1,7 @@
 // install.lab.ts runs the inspection on a supported server. These tests cover the servers that the lab lacks.
 import { expect, it } from 'vitest'
-import { ScriptLines } from '../../../core/hosts/scriptOutputLines.ts'
-import { SERVE_OPTIONS } from '../../../core/platform/servicePaths.ts'
+import { ScriptLines } from '#core/hosts/scriptOutputLines.ts'
+import { SERVE_OPTIONS } from '#core/platform/servicePaths.ts'
 import { describeLowMemory, planInstallation } from './inspectServer.ts'
 
 const disk = (freeKiB: number, mount = '/') => `/dev/sda1 9000000 100 ${freeKiB} 50% ${mount}`

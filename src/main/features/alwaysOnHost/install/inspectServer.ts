@@ -1,8 +1,8 @@
 // Checks whether a server can run the always-on host, without changing anything.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Fix } from '../../../../shared/fix.ts'
-import type { Host, Shell } from '../../../core/hosts/host.ts'
-import { ScriptLines } from '../../../core/hosts/scriptOutputLines.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Fix } from '#shared/fix.ts'
+import type { Host, Shell } from '#core/hosts/host.ts'
+import { ScriptLines } from '#core/hosts/scriptOutputLines.ts'
 import {
   DATA_DIR,
   DEFAULT_SERVICE_PORT,
@@ -13,7 +13,7 @@ import {
   STATE_DIR,
   UNIT_FILE,
   UPDATE_DIR,
-} from '../../../core/platform/servicePaths.ts'
+} from '#core/platform/servicePaths.ts'
 import { MAX_NODE_BYTES, NODE_CHECKSUMS, NODE_PATH, type Architecture } from './nodeRuntime.ts'
 
 const MIN_GLIBC_MINOR = 28

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { NODE_VERSION } from '../../../core/platform/nodeVersions.ts'
+import { NODE_VERSION } from '#core/platform/nodeVersions.ts'
 import { MAX_NODE_BYTES, NODE_CHECKSUMS } from './nodeRuntime.ts'
 
 it.for(Object.entries(NODE_CHECKSUMS))(

@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers'
 import { gzipSync } from 'node:zlib'
 import { pack } from 'tar-stream'
 import { expect, it, vi } from 'vitest'
-import { createSandboxHost } from '../../../../testing/docker/sandboxHost.ts'
+import { createSandboxHost } from '#testing/docker/sandboxHost.ts'
 import { NODE_CHECKSUMS, NODE_DIR, NODE_PATH, uploadNode } from './nodeRuntime.ts'
 
 const signal = new AbortController().signal

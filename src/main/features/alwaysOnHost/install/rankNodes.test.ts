@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import type { NodeConnectionInfo } from '../../../../shared/model/nodeConnection.ts'
-import { sampleService } from '../../../../testing/state/samples.ts'
-import { stub } from '../../../../testing/stub.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import { sampleService } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
 import { rankNodes } from './rankNodes.ts'
 
 it('proposes a ready node with SSH access and without data', () => {

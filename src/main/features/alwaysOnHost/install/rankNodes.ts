@@ -1,6 +1,6 @@
-import type { NodeConnectionInfo } from '../../../../shared/model/nodeConnection.ts'
-import { localData } from '../../../../shared/model/swarm/service.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { NodeConnectionInfo } from '#shared/model/nodeConnection.ts'
+import { localData } from '#shared/model/swarm/service.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 
 /**
  * Sorts the nodes that are up, with the best always-on host first. A host cannot report the loss of its own node, so it

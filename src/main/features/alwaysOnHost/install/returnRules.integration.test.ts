@@ -1,13 +1,8 @@
 // Returns rules from one app instance to another.
 import { join } from 'node:path'
 import { expect, it, vi } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import {
-  fakeHost,
-  fakePolling,
-  openInstance,
-  type Instance,
-} from '../../../../testing/alwaysOnHost/hostFixture.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeHost, fakePolling, openInstance, type Instance } from '#testing/alwaysOnHost/hostFixture.ts'
 import { readRules } from '../ruleHandover.ts'
 import { matchClusters, returnRules } from './returnRules.ts'
 

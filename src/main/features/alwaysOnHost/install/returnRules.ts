@@ -1,8 +1,8 @@
 // Moves rules from a copy of the always-on host's data back to this computer. It is the move to the host with the roles
 // swapped: the copy is the source, and this computer takes the place of the host.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Connection } from '../../../../shared/model/connection.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import { addDestination } from '../grantHostAccess.ts'
 import { moveAlerts } from '../moveAlerts.ts'
 import {

@@ -1,9 +1,9 @@
 // Queries the service on a server. The service may be stopped, or may run another build.
-import { AppError } from '../../../../shared/errors.ts'
-import { firstOf } from '../../../../shared/util/streams.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import { AppError } from '#shared/errors.ts'
+import { firstOf } from '#shared/util/streams.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
 import { connectRemoteHost, withDeadline, type RemoteHost } from '../remoteHost.ts'
 import type { Server } from './inspectServer.ts'
 

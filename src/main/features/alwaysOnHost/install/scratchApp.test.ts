@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { expectMode } from '../../../../testing/platform/platformFixture.ts'
-import { stub } from '../../../../testing/stub.ts'
-import type { AppDeps } from '../../../core/deps.ts'
+import { expectMode } from '#testing/platform/platformFixture.ts'
+import { stub } from '#testing/stub.ts'
+import type { AppDeps } from '#core/deps.ts'
 import { scratchApps } from './scratchApp.ts'
 
 it('opens a private copy that runs no rules, and deletes only its own folders', async () => {

@@ -2,8 +2,8 @@
 // stands for a host that is not installed yet, and an uninstall opens the host's database in one.
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Client } from '../../../../shared/contract/index.ts'
-import type { AppDeps, SecretStore } from '../../../core/deps.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { AppDeps, SecretStore } from '#core/deps.ts'
 import type { AccessDeps } from '../authorizeHost.ts'
 import { resolveDestinations } from '../grantHostAccess.ts'
 import type { RemoteHost } from '../remoteHost.ts'

@@ -1,16 +1,10 @@
 // @module-tag linux
 import { renameSync, symlinkSync } from 'node:fs'
 import { describe, expect, it, vi } from 'vitest'
-import { createInstalledServer, SERVICE_KEY } from '../../../../testing/alwaysOnHost/installedServer.ts'
-import { runTask } from '../../../../testing/alwaysOnHost/runTask.ts'
-import { stub } from '../../../../testing/stub.ts'
-import {
-  DATA_DIR,
-  INSTALL_DIR,
-  RETIRED_DATA_DIR,
-  STATE_DIR,
-  UNIT_FILE,
-} from '../../../core/platform/servicePaths.ts'
+import { createInstalledServer, SERVICE_KEY } from '#testing/alwaysOnHost/installedServer.ts'
+import { runTask } from '#testing/alwaysOnHost/runTask.ts'
+import { stub } from '#testing/stub.ts'
+import { DATA_DIR, INSTALL_DIR, RETIRED_DATA_DIR, STATE_DIR, UNIT_FILE } from '#core/platform/servicePaths.ts'
 import * as authorizeHost from '../authorizeHost.ts'
 import * as transfer from './returnRules.ts'
 import * as runningService from './runningService.ts'

@@ -7,11 +7,11 @@ import { createWriteStream } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
-import { pluralize } from '../../../core/actions/previewText.ts'
-import type { SecretStore } from '../../../core/deps.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { ScriptLines } from '../../../core/hosts/scriptOutputLines.ts'
-import { lateBinding } from '../../../core/lateBinding.ts'
+import { pluralize } from '#core/actions/previewText.ts'
+import type { SecretStore } from '#core/deps.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { ScriptLines } from '#core/hosts/scriptOutputLines.ts'
+import { lateBinding } from '#core/lateBinding.ts'
 import {
   DATA_DIR,
   INSTALL_DIR,
@@ -19,11 +19,11 @@ import {
   STATE_DIR,
   UNIT_FILE,
   UPDATE_DIR,
-} from '../../../core/platform/servicePaths.ts'
-import { keyFileSecrets } from '../../../core/store/keyFile.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
+} from '#core/platform/servicePaths.ts'
+import { keyFileSecrets } from '#core/store/keyFile.ts'
+import { AppError } from '#shared/errors.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 import { revokeKey } from '../authorizeHost.ts'
 import { resolveDestinations } from '../grantHostAccess.ts'
 import { matchDestinations } from '../matchDestinations.ts'

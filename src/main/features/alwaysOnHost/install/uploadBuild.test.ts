@@ -1,8 +1,8 @@
 // @module-tag linux
 import { symlinkSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { createSandboxHost } from '../../../../testing/docker/sandboxHost.ts'
-import { INSTALL_DIR } from '../../../core/platform/servicePaths.ts'
+import { createSandboxHost } from '#testing/docker/sandboxHost.ts'
+import { INSTALL_DIR } from '#core/platform/servicePaths.ts'
 import { NODE_DIR, NODE_PATH } from './nodeRuntime.ts'
 import { getBuildDir, uploadBuild } from './uploadBuild.ts'
 

@@ -1,7 +1,7 @@
 // The steps that adding and removing a node run for the always-on host.
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { HostAccess } from '../../../core/actions/hostAccess.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { HostAccess } from '#core/actions/hostAccess.ts'
 import type { WatchedCluster } from './grantNodeAccess.ts'
 import { formatRevokeCommand, revokeNodeAccess } from './revokeNodeAccess.ts'
 

@@ -1,7 +1,7 @@
 // Finds the nodes that are up, but that the always-on host cannot reach.
-import type { ErrorCode } from '../../../../shared/errors.ts'
-import type { NodeConnectionState } from '../../../../shared/model/nodeConnection.ts'
-import type { ClusterState, HostAccessFailure } from '../../../core/state/clusterState.ts'
+import type { ErrorCode } from '#shared/errors.ts'
+import type { NodeConnectionState } from '#shared/model/nodeConnection.ts'
+import type { ClusterState, HostAccessFailure } from '#core/state/clusterState.ts'
 import { readHostLinks, type WatchedCluster } from './grantNodeAccess.ts'
 
 /** Any other failure needs the user, and another attempt could count as a failed login. */

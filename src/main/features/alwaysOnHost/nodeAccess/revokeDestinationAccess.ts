@@ -1,7 +1,7 @@
 // Removes the always-on host's SSH key from the servers of a backup destination that it no longer has.
-import { AppError } from '../../../../shared/errors.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { Login } from '../authorizeHost.ts'
 import type { RemoteHost } from '../remoteHost.ts'
 import { formatRevokeCommand, revokeNodeAccess } from './revokeNodeAccess.ts'

@@ -1,11 +1,11 @@
 // Removes the always-on host's SSH key from a server that it no longer needs.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Endpoint } from '../../../../shared/model/connection.ts'
-import { isLoopbackOrUnspecified } from '../../../../shared/network/addresses.ts'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import type { LeavingServer } from '../../../core/actions/hostAccess.ts'
-import { REMOVE_KEY_SCRIPT } from '../../../core/hosts/authorizedKeys.ts'
-import { hopsOf } from '../../../core/store/endpointSecrets.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Endpoint } from '#shared/model/connection.ts'
+import { isLoopbackOrUnspecified } from '#shared/network/addresses.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import type { LeavingServer } from '#core/actions/hostAccess.ts'
+import { REMOVE_KEY_SCRIPT } from '#core/hosts/authorizedKeys.ts'
+import { hopsOf } from '#core/store/endpointSecrets.ts'
 import { usesKeyAuth } from '../authorizeHost.ts'
 import { readHostLinks, type WatchedCluster } from './grantNodeAccess.ts'
 

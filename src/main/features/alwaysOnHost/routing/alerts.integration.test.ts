@@ -1,17 +1,12 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import type { Client } from '../../../../shared/contract/index.ts'
-import { NO_CLUSTER, UNTIL_RESOLVED } from '../../../../shared/state/alert.ts'
-import { firstOf } from '../../../../shared/util/streams.ts'
-import { emailEndpoint } from '../../../../testing/alerts/smtpServer.ts'
-import {
-  advance,
-  fakePolling,
-  openInstance,
-  type Instance,
-} from '../../../../testing/alwaysOnHost/hostFixture.ts'
-import { openLinkedApps, until, windowOf } from '../../../../testing/alwaysOnHost/linkedApps.ts'
-import { alertStoreOf, raiseAlert } from '../../../../testing/alwaysOnHost/storedAlerts.ts'
-import { Secrets } from '../../../core/store/secrets.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { NO_CLUSTER, UNTIL_RESOLVED } from '#shared/state/alert.ts'
+import { firstOf } from '#shared/util/streams.ts'
+import { emailEndpoint } from '#testing/alerts/smtpServer.ts'
+import { advance, fakePolling, openInstance, type Instance } from '#testing/alwaysOnHost/hostFixture.ts'
+import { openLinkedApps, until, windowOf } from '#testing/alwaysOnHost/linkedApps.ts'
+import { alertStoreOf, raiseAlert } from '#testing/alwaysOnHost/storedAlerts.ts'
+import { Secrets } from '#core/store/secrets.ts'
 
 vi.setConfig({ testTimeout: 30_000 })
 

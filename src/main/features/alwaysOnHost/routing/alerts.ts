@@ -1,5 +1,5 @@
 // Adds the always-on host's alerts to the alert list and the notifications.
-import { createActivityMatcher } from '../../../../shared/state/activityText.ts'
+import { createActivityMatcher } from '#shared/state/activityText.ts'
 import { mergeAlerts } from './alerts/mergeAlerts.ts'
 import { createSharedMutes } from './alerts/sharedMutes.ts'
 import { routeSettings } from './alerts/sharedSettings.ts'

@@ -1,6 +1,6 @@
 // Adds the always-on host's builds to the local ones, and keeps its Git credentials current.
-import { AppError } from '../../../../shared/errors.ts'
-import type { AppBuild } from '../../../../shared/model/apps/app.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AppBuild } from '#shared/model/apps/app.ts'
 import { createHostQuery } from './hostQuery.ts'
 import type { Routes, RoutingDeps } from './route.ts'
 

@@ -1,9 +1,9 @@
 import { expect, it, vi } from 'vitest'
-import type { Client } from '../../../../shared/contract/index.ts'
-import { firstOf } from '../../../../shared/util/streams.ts'
-import { openInstance } from '../../../../testing/alwaysOnHost/hostFixture.ts'
-import { openLinkedApps, until, windowOf } from '../../../../testing/alwaysOnHost/linkedApps.ts'
-import { stub } from '../../../../testing/stub.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { firstOf } from '#shared/util/streams.ts'
+import { openInstance } from '#testing/alwaysOnHost/hostFixture.ts'
+import { openLinkedApps, until, windowOf } from '#testing/alwaysOnHost/linkedApps.ts'
+import { stub } from '#testing/stub.ts'
 import { HostRules } from './hostRules.ts'
 
 const when = { kind: 'schedule', words: 'daily at 03:00', cron: '0 3 * * *', timeZone: 'UTC' } as const

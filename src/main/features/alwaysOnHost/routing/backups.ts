@@ -1,8 +1,8 @@
 // Lists the backups of both sides, and reads each backup on a side that has its destination.
-import type { Client, HandlerContext } from '../../../../shared/contract/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { BackupOverview, DataWithBackups } from '../../../../shared/storage/backupOverview.ts'
-import type { DefinitionSummary } from '../../../../shared/storage/clusterDefinitionManifest.ts'
+import type { Client, HandlerContext } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { BackupOverview, DataWithBackups } from '#shared/storage/backupOverview.ts'
+import type { DefinitionSummary } from '#shared/storage/clusterDefinitionManifest.ts'
 import type { DestinationRouter } from './destinationRouter.ts'
 import { mergeOverviews, mergeStored } from './mergeBackups.ts'
 import type { Routes, RoutingDeps } from './route.ts'

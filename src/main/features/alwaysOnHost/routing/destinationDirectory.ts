@@ -1,7 +1,7 @@
 // Gives each backup destination of this computer and the always-on host one name in the window.
-import type { Action } from '../../../../shared/actions/index.ts'
-import type { BackupLocation } from '../../../../shared/model/data/backupDestination.ts'
-import type { DestinationState } from '../../../../shared/storage/backupOverview.ts'
+import type { Action } from '#shared/actions/index.ts'
+import type { BackupLocation } from '#shared/model/data/backupDestination.ts'
+import type { DestinationState } from '#shared/storage/backupOverview.ts'
 import { matchDestinations } from '../matchDestinations.ts'
 
 export interface DirectoryEntry {

@@ -1,16 +1,16 @@
 // Decides whether this computer or the always-on host uses a backup destination.
 import { z } from 'zod'
-import type { Action } from '../../../../shared/actions/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
+import type { Action } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
 import {
   destinationState,
   isAvailable,
   type DestinationState,
   type NewestBackup,
-} from '../../../../shared/storage/backupOverview.ts'
-import { stableStringify } from '../../../../shared/util/json.ts'
-import type { Core } from '../../../core/core.ts'
-import { storedDocument } from '../../../core/store/database.ts'
+} from '#shared/storage/backupOverview.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import type { Core } from '#core/core.ts'
+import { storedDocument } from '#core/store/database.ts'
 import { addDestination, resolveDestinations } from '../grantHostAccess.ts'
 import { matchDestinations } from '../matchDestinations.ts'
 import type { MoveDeps } from '../moveCluster.ts'

@@ -1,8 +1,8 @@
 // Lists, saves and removes backup destinations on both sides. A bucket or SSH host is also saved on this computer, so
 // that its backups can be restored if the host is lost.
-import { AppError } from '../../../../shared/errors.ts'
-import type { BackupDestination } from '../../../../shared/model/data/backupDestination.ts'
-import { asAppError } from '../../../../shared/rpc/dispatch.ts'
+import { AppError } from '#shared/errors.ts'
+import type { BackupDestination } from '#shared/model/data/backupDestination.ts'
+import { asAppError } from '#shared/rpc/dispatch.ts'
 import { listDestinationLogins } from '../authorizeHost.ts'
 import { addDestination, withHostKeyTrust } from '../grantHostAccess.ts'
 import { revokeDestinationAccess } from '../nodeAccess/revokeDestinationAccess.ts'

@@ -1,5 +1,5 @@
 // Keeps this computer's summary of the host's backups current, for health warnings and alerts.
-import { watchChanges } from '../../../core/jobs/watchChanges.ts'
+import { watchChanges } from '#core/jobs/watchChanges.ts'
 import { readRules } from '../ruleHandover.ts'
 import type { DestinationRouter } from './destinationRouter.ts'
 import { followHost } from './hostStreams.ts'

@@ -1,5 +1,5 @@
 // The window manages the host's heartbeat, because a heartbeat from this computer would hide the host's outage.
-import type { Client, HandlerContext } from '../../../../shared/contract/index.ts'
+import type { Client, HandlerContext } from '#shared/contract/index.ts'
 import type { Routes, RoutingDeps } from './route.ts'
 
 export function routeHeartbeat({ link, local: { heartbeat: local } }: RoutingDeps): Routes {

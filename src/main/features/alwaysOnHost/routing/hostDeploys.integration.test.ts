@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { toAppRecordLabel } from '../../../../shared/apps/appStateLabels.ts'
-import { firstOf } from '../../../../shared/util/streams.ts'
-import { startGitServer } from '../../../../testing/alwaysOnHost/gitServerFixture.ts'
-import { waitForEnd } from '../../../../testing/alwaysOnHost/hostFixture.ts'
-import { openLinkedApps } from '../../../../testing/alwaysOnHost/linkedApps.ts'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import { firstOf } from '#shared/util/streams.ts'
+import { startGitServer } from '#testing/alwaysOnHost/gitServerFixture.ts'
+import { waitForEnd } from '#testing/alwaysOnHost/hostFixture.ts'
+import { openLinkedApps } from '#testing/alwaysOnHost/linkedApps.ts'
 import { createBuildSecretStore } from '../../apps/index.ts'
 
 const toAppLabels = (url: string) =>

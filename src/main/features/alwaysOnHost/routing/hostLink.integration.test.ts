@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { firstOf } from '../../../../shared/util/streams.ts'
-import { openInstance } from '../../../../testing/alwaysOnHost/hostFixture.ts'
-import { openLinkedApps, until, windowOf } from '../../../../testing/alwaysOnHost/linkedApps.ts'
+import { firstOf } from '#shared/util/streams.ts'
+import { openInstance } from '#testing/alwaysOnHost/hostFixture.ts'
+import { openLinkedApps, until, windowOf } from '#testing/alwaysOnHost/linkedApps.ts'
 import { readRules } from '../ruleHandover.ts'
 
 it('remembers which clusters the host watches if the app starts while the host is down', async () => {

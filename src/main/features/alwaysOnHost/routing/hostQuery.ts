@@ -1,5 +1,5 @@
-import type { Client } from '../../../../shared/contract/index.ts'
-import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { waitAtMost } from '#shared/util/withTimeout.ts'
 import type { HostLink } from './hostLink.ts'
 
 const MAX_WAIT_MS = 750

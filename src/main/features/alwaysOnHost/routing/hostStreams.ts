@@ -1,7 +1,7 @@
 // Follows streams of the always-on host across reconnects, and combines them with local streams.
-import type { Client } from '../../../../shared/contract/index.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import { watchChanges } from '../../../core/jobs/watchChanges.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { pause } from '#shared/util/pause.ts'
+import { watchChanges } from '#core/jobs/watchChanges.ts'
 import type { HostLink, HostSession } from './hostLink.ts'
 
 const REOPEN_DELAY_MS = 2000

@@ -1,7 +1,7 @@
 // Builds the window's handlers. They add the always-on host's rows to the local ones, and send each command to
 // the row's owner.
-import { contract, type HandlerContext, type Handlers } from '../../../../shared/contract/index.ts'
-import { findMethod } from '../../../../shared/rpc/dispatch.ts'
+import { contract, type HandlerContext, type Handlers } from '#shared/contract/index.ts'
+import { findMethod } from '#shared/rpc/dispatch.ts'
 import { routeAlerts } from './alerts.ts'
 import { routeBackups } from './backups.ts'
 import { routeDestinations } from './destinations.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { DataWithBackups } from '../../../../shared/storage/backupOverview.ts'
-import { stub } from '../../../../testing/stub.ts'
+import type { DataWithBackups } from '#shared/storage/backupOverview.ts'
+import { stub } from '#testing/stub.ts'
 import { mergeOverviews } from './mergeBackups.ts'
 
 const row = (state: DataWithBackups['state'], days: string[]) =>

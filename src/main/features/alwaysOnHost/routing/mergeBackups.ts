@@ -4,7 +4,7 @@ import {
   type BackupOverview,
   type DataWithBackups,
   type DestinationState,
-} from '../../../../shared/storage/backupOverview.ts'
+} from '#shared/storage/backupOverview.ts'
 import { toWindowName, type Directory } from './destinationDirectory.ts'
 
 export interface HostSide {

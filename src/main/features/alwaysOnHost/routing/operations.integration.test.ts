@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { firstOf } from '../../../../shared/util/streams.ts'
-import { openLinkedApps, until } from '../../../../testing/alwaysOnHost/linkedApps.ts'
+import { firstOf } from '#shared/util/streams.ts'
+import { openLinkedApps, until } from '#testing/alwaysOnHost/linkedApps.ts'
 
 it('lists an operation of the host through an outage, and stops, undoes and clears it there', async () => {
   const { window, host, laptop, connectionId, remoteId, service, cut, restore } = await openLinkedApps({

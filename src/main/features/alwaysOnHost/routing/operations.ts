@@ -1,8 +1,8 @@
 // Lists the operations and audit entries of both sides, and sends each action to the side that must run it.
-import type { Action } from '../../../../shared/actions/index.ts'
-import type { Client, HandlerContext } from '../../../../shared/contract/index.ts'
-import type { AuditEntry } from '../../../../shared/model/audit.ts'
-import type { Operation } from '../../../../shared/state/operation.ts'
+import type { Action } from '#shared/actions/index.ts'
+import type { Client, HandlerContext } from '#shared/contract/index.ts'
+import type { AuditEntry } from '#shared/model/audit.ts'
+import type { Operation } from '#shared/state/operation.ts'
 import { mergeOperationChanges, type OperationChange } from '../../operations/index.ts'
 import { createHostQuery } from './hostQuery.ts'
 import { watchBothSides, followHost } from './hostStreams.ts'

@@ -1,5 +1,5 @@
-import type { Handlers } from '../../../../shared/contract/index.ts'
-import type { Core } from '../../../core/core.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import type { Core } from '#core/core.ts'
 import type { HostSummaries } from '../../backups/index.ts'
 import type { MoveDeps } from '../moveCluster.ts'
 import type { HostAlerts } from './alerts/hostAlerts.ts'

@@ -1,8 +1,8 @@
 // Decides whether a rule can run on the always-on host, and copies the data that it needs there.
-import { AppError } from '../../../../shared/errors.ts'
-import { lastReadFromGit } from '../../../../shared/model/swarm/stack.ts'
-import type { AutomationDraft } from '../../../../shared/state/automation.ts'
-import { isLocalRepository } from '../../../core/git/gitAddress.ts'
+import { AppError } from '#shared/errors.ts'
+import { lastReadFromGit } from '#shared/model/swarm/stack.ts'
+import type { AutomationDraft } from '#shared/state/automation.ts'
+import { isLocalRepository } from '#core/git/gitAddress.ts'
 import { resolveDestinations } from '../grantHostAccess.ts'
 import { matchDestinations } from '../matchDestinations.ts'
 import { moveAlerts, planAlerts } from '../moveAlerts.ts'

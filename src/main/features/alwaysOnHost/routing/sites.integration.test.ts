@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { expect, it } from 'vitest'
-import { openLinkedApps } from '../../../../testing/alwaysOnHost/linkedApps.ts'
+import { openLinkedApps } from '#testing/alwaysOnHost/linkedApps.ts'
 import { createActivityStore } from '../../activity/activityStore.ts'
 import { createUptimeStore } from '../../siteChecks/uptimeStore.ts'
 

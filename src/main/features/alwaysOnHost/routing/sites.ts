@@ -1,5 +1,5 @@
 // Shows the always-on host's record of the sites. While the host is away, this computer's record is shown.
-import type { Client } from '../../../../shared/contract/index.ts'
+import type { Client } from '#shared/contract/index.ts'
 import type { Routes, RoutingDeps } from './route.ts'
 
 export function routeSites({ link, local }: RoutingDeps): Routes {

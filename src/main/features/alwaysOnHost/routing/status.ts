@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { ClusterHost } from '../../../../shared/state/clusterHost.ts'
-import { watchChanges } from '../../../core/jobs/watchChanges.ts'
+import type { ClusterHost } from '#shared/state/clusterHost.ts'
+import { watchChanges } from '#core/jobs/watchChanges.ts'
 import type { Routes, RoutingDeps } from './route.ts'
 
 export const routeStatus = ({ link, local }: RoutingDeps): Routes => ({

@@ -1,8 +1,8 @@
 // Deploys the latest commit of an app's repository unattended, using the saved settings.
-import { action, type Action } from '../../../../shared/actions/index.ts'
-import type { App } from '../../../../shared/model/apps/app.ts'
+import { action, type Action } from '#shared/actions/index.ts'
+import type { App } from '#shared/model/apps/app.ts'
 import type { BuildContext, ExpiringStore } from '../../images/index.ts'
-import type { GitDeps } from '../../../core/git/runGit.ts'
+import type { GitDeps } from '#core/git/runGit.ts'
 import { inspectSource } from '../build/inspectSource.ts'
 
 export interface DeployLatestCommitDeps {

@@ -1,10 +1,10 @@
 // Records the local repositories that apps were deployed from. An app's address is stored in a service label,
 // which anyone who deploys a service can write, so the label alone must not give access to a folder.
 import { z } from 'zod'
-import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
-import type { Core } from '../../../core/core.ts'
-import { isLocalRepository, isSameLocalRepository } from '../../../core/git/gitAddress.ts'
-import { storedDocument } from '../../../core/store/database.ts'
+import { readAppRecord } from '#shared/apps/appStateLabels.ts'
+import type { Core } from '#core/core.ts'
+import { isLocalRepository, isSameLocalRepository } from '#core/git/gitAddress.ts'
+import { storedDocument } from '#core/store/database.ts'
 
 const schema = z.object({
   allowed: z.array(z.object({ swarmId: z.string(), url: z.string() })),

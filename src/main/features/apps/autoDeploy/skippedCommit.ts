@@ -1,9 +1,9 @@
 // After a user deploys an older commit, auto-deploy skips the latest commit. Otherwise it would immediately
 // replace the version that the user chose.
-import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import { consequence } from '../../../core/actions/previewText.ts'
-import type { RawSpec } from '../../../core/state/read/rawService.ts'
+import { readAppRecord } from '#shared/apps/appStateLabels.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { labelsOf, withRecord } from '../appSpec.ts'
 import type { AppTools } from '../appTools.ts'
 

@@ -1,16 +1,16 @@
 // Polls the repositories of apps and Git-backed stacks for new commits, and deploys apps that have auto-deploy
 // enabled. A webhook triggers an immediate check. If several Swarmdeck processes share a data folder, only the
 // one that runs background jobs polls.
-import { readDeployClaim, newCommitOf } from '../../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { App, AppBuild, AppCommits, RepositoryCommit } from '../../../../shared/model/apps/app.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import type { Log } from '../../../core/deps.ts'
-import type { AppStore } from '../../../core/store/appStore.ts'
-import { startPeriodicJob } from '../../../core/jobs/periodicJob.ts'
-import { Semaphore } from '../../../core/jobs/semaphore.ts'
+import { readDeployClaim, newCommitOf } from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { App, AppBuild, AppCommits, RepositoryCommit } from '#shared/model/apps/app.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import type { Log } from '#core/deps.ts'
+import type { AppStore } from '#core/store/appStore.ts'
+import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
 import { shouldResumeDeploy } from '../build/recordBuild.ts'
 
 export interface WatchedApp {

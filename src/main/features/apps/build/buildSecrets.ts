@@ -1,9 +1,9 @@
 // Build secrets are stored because an automatic deploy cannot prompt for them.
 import { z } from 'zod'
-import { findBuildSecrets } from '../../../../shared/apps/parseDockerfile.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
-import { owners, type Secrets } from '../../../core/store/secrets.ts'
+import { findBuildSecrets } from '#shared/apps/parseDockerfile.ts'
+import { AppError } from '#shared/errors.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
+import { owners, type Secrets } from '#core/store/secrets.ts'
 
 /** Secrets that builds read with `RUN --mount=type=secret`. They are encrypted like passwords. */
 export interface BuildSecrets {

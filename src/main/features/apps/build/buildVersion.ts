@@ -1,11 +1,11 @@
 // Builds a commit's image on one node, then pushes it to a registry or copies it to the other nodes.
-import { AppError } from '../../../../shared/errors.ts'
-import { relayService, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
-import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
-import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
-import type { Step } from '../../../core/actions/steps.ts'
-import { tagImage } from '../../../core/docker/api/images.ts'
-import { isNotFound } from '../../../core/docker/notFound.ts'
+import { AppError } from '#shared/errors.ts'
+import { relayService, swarmRegistry } from '#shared/apps/swarmRegistry.ts'
+import { eligibleNodes } from '#shared/swarm/constraintMatch.ts'
+import { isImageConstraint } from '#shared/swarm/imageConstraint.ts'
+import type { Step } from '#core/actions/steps.ts'
+import { tagImage } from '#core/docker/api/images.ts'
+import { isNotFound } from '#core/docker/notFound.ts'
 import {
   buildDockerfile,
   buildOnNode,
@@ -18,12 +18,12 @@ import {
   detectImageCapabilities,
   type ImageCapabilities,
 } from '../../images/index.ts'
-import { streamOutput } from '../../../core/actions/streamOutput.ts'
+import { streamOutput } from '#core/actions/streamOutput.ts'
 import { assertSecretsSaved, resolveBuildSecrets } from './buildSecrets.ts'
 import { prepareBuildContext } from './inspectSource.ts'
 import type { DeployPlan } from '../deploy/planDeploy.ts'
 import type { AppTools } from '../appTools.ts'
-import { versionLabelKey } from '../../../../shared/apps/localImages.ts'
+import { versionLabelKey } from '#shared/apps/localImages.ts'
 
 export interface BuiltVersion {
   /** The image reference, pinned by digest or by a unique tag. */

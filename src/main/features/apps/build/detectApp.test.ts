@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { pinnedImage } from '../../../../shared/imageTags.ts'
-import type { AppOverrides } from '../../../../shared/model/apps/app.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
+import type { AppOverrides } from '#shared/model/apps/app.ts'
 import { detectApp } from './detectApp.ts'
 import { subfolderOf } from '../detectors/detectorHelpers.ts'
 

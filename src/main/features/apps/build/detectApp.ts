@@ -1,7 +1,7 @@
 // Detects the type of app in a folder and generates a Dockerfile for it. Detection uses only the file paths
 // and the contents of a few small files.
-import { AppError } from '../../../../shared/errors.ts'
-import type { AppPlan, AppType, AppOverrides } from '../../../../shared/model/apps/app.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AppPlan, AppType, AppOverrides } from '#shared/model/apps/app.ts'
 import { detectAppData } from '../detectors/persistentData.ts'
 import { deno } from '../detectors/deno.ts'
 import { envExampleFiles, type AppFolder, type Detect } from '../detectors/detectorHelpers.ts'
@@ -12,10 +12,10 @@ import { nodejs } from '../detectors/nodejs.ts'
 import { php } from '../detectors/php.ts'
 import { python } from '../detectors/python.ts'
 import { ruby } from '../detectors/ruby.ts'
-import { pickHttpPort } from '../../../../shared/compose/projectDomains.ts'
+import { pickHttpPort } from '#shared/compose/projectDomains.ts'
 import { rust } from '../detectors/rust.ts'
 import { staticSite } from '../detectors/staticSite.ts'
-import { toInstructionLines } from '../../../../shared/apps/parseDockerfile.ts'
+import { toInstructionLines } from '#shared/apps/parseDockerfile.ts'
 
 export const composeNames = [
   'compose.yaml',

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, expect, it, onTestFinished } from 'vitest'
-import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 import { inspectSource, prepareBuildContext } from './inspectSource.ts'
 
 const folders: string[] = []

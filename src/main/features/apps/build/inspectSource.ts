@@ -1,8 +1,8 @@
 // Clones a repository and detects the app in its latest commit.
 import { dirname, join } from 'node:path'
-import { isRecord } from '../../../../shared/util/json.ts'
-import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
-import type { AppPlan, AppSource, AppOverrides, RepositoryCommit } from '../../../../shared/model/apps/app.ts'
+import { isRecord } from '#shared/util/json.ts'
+import { parseComposeRoot } from '#shared/yaml/parseComposeRoot.ts'
+import type { AppPlan, AppSource, AppOverrides, RepositoryCommit } from '#shared/model/apps/app.ts'
 import {
   applyIgnoreFile,
   contextFromFolder,
@@ -12,13 +12,13 @@ import {
   withFile,
   type BuildContext,
 } from '../../images/index.ts'
-import { readDockerignore } from '../../../core/compose/dockerignore.ts'
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
-import { relativePosixPath } from '../../../core/platform/paths.ts'
-import { withClone } from '../../../core/git/cloneRepository.ts'
-import { readLinkedText, type GitIndex } from '../../../core/git/gitIndex.ts'
-import { getHeadCommit } from '../../../core/git/queryGit.ts'
-import type { GitDeps } from '../../../core/git/runGit.ts'
+import { readDockerignore } from '#core/compose/dockerignore.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
+import { relativePosixPath } from '#core/platform/paths.ts'
+import { withClone } from '#core/git/cloneRepository.ts'
+import { readLinkedText, type GitIndex } from '#core/git/gitIndex.ts'
+import { getHeadCommit } from '#core/git/queryGit.ts'
+import type { GitDeps } from '#core/git/runGit.ts'
 import { detectApp } from './detectApp.ts'
 import { envExampleFiles, subfolderOf, type AppFolder } from '../detectors/detectorHelpers.ts'
 

@@ -1,9 +1,9 @@
 // Records a finished deploy's outcome, duration and log in the build history.
-import type { AppBuild, BuildLine } from '../../../../shared/model/apps/app.ts'
-import type { Operation } from '../../../../shared/state/operation.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
-import type { AppStore } from '../../../core/store/appStore.ts'
+import type { AppBuild, BuildLine } from '#shared/model/apps/app.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import type { StepStatus } from '#core/actions/acceptedAction.ts'
+import type { AppStore } from '#core/store/appStore.ts'
 
 interface BuildInfo extends Pick<AppBuild, 'app' | 'commit' | 'subject' | 'by' | 'node'> {
   /** Returns the ports that the app listens on. They are not known until the deploy finishes. */

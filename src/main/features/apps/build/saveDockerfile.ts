@@ -1,10 +1,10 @@
 // Commits an app's Dockerfile to its branch and pushes it, so that anyone can build the app from the repository.
 import { writeFile } from 'node:fs/promises'
 import { join, posix } from 'node:path'
-import { AppError } from '../../../../shared/errors.ts'
-import type { AppSource, RepositoryCommit } from '../../../../shared/model/apps/app.ts'
-import { withHistory } from '../../../core/git/cloneRepository.ts'
-import type { Git, GitDeps } from '../../../core/git/runGit.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AppSource, RepositoryCommit } from '#shared/model/apps/app.ts'
+import { withHistory } from '#core/git/cloneRepository.ts'
+import type { Git, GitDeps } from '#core/git/runGit.ts'
 
 export interface NewDockerfile {
   readonly source: AppSource

@@ -1,7 +1,7 @@
 // Both versions of an app define a Traefik service with the same name. Traefik 3 merges the two definitions
 // if they differ only in their servers. Each server keeps its own weight, which is how the traffic is split.
 import { expect, it, onTestFinished, vi } from 'vitest'
-import type { Action } from '../../../../shared/actions/index.ts'
+import type { Action } from '#shared/actions/index.ts'
 import {
   appsOf,
   toCanaryLabel,
@@ -9,17 +9,17 @@ import {
   toAppRecordLabel,
   weightKey,
   weightsFor,
-} from '../../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { App } from '../../../../shared/model/apps/app.ts'
-import type { ServiceHealth } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { rawSpec, type RawSpec } from '../../../core/state/read/rawService.ts'
-import { sampleService, sampleTask } from '../../../../testing/state/samples.ts'
+} from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { App } from '#shared/model/apps/app.ts'
+import type { ServiceHealth } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { rawSpec, type RawSpec } from '#core/state/read/rawService.ts'
+import { sampleService, sampleTask } from '#testing/state/samples.ts'
 import { mountsOf } from '../../storage/mounts/mountVolume.ts'
 import { labelsOf, withPort } from '../appSpec.ts'
 import { createCanarySpec, assertSameRoute, promoteCanarySpec, withWeight } from './canarySpec.ts'
-import { routeLabels } from '../../../core/proxy/traefikLabels.ts'
+import { routeLabels } from '#core/proxy/traefikLabels.ts'
 import { getDueAction, monitorCanaries } from './monitorCanaries.ts'
 
 const at = '2026-12-01T10:00:00.000Z'

@@ -1,6 +1,6 @@
 // Runs canary deployments. A new version starts alongside the live version, and Traefik labels send it a
 // share of the requests. The canary is later promoted or removed.
-import type { ActionOf } from '../../../../shared/actions/index.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
 import {
   readCanaryRecord,
   toCanaryLabel,
@@ -8,36 +8,36 @@ import {
   weightKey,
   weightsFor,
   type CanaryRecord,
-} from '../../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { AppVersion } from '../../../../shared/model/apps/app.ts'
-import type { AcceptedAction, StepTools } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { consequence } from '../../../core/actions/previewText.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
-import { watchRemoval } from '../../../core/actions/watchRemoval.ts'
-import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
-import { runSteps, watch, type StepProgress, type Step } from '../../../core/actions/steps.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { createService, removeService } from '../../../core/docker/api/services.ts'
-import { orNull } from '../../../core/docker/notFound.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+} from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AppVersion } from '#shared/model/apps/app.ts'
+import type { AcceptedAction, StepTools } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
+import { watchRemoval } from '#core/actions/watchRemoval.ts'
+import { watchServiceUpdate } from '#core/actions/watchServiceUpdate.ts'
+import { runSteps, watch, type StepProgress, type Step } from '#core/actions/steps.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { createService, removeService } from '#core/docker/api/services.ts'
+import { orNull } from '#core/docker/notFound.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import {
   imageOf,
   readService,
   replicasOf,
   type RawService,
   type RawSpec,
-} from '../../../core/state/read/rawService.ts'
+} from '#core/state/read/rawService.ts'
 import { updateServiceSpec } from '../../services/index.ts'
 import { labelsOf, withVersion } from '../appSpec.ts'
 import { createCanarySpec, canaryName, assertSameRoute, promoteCanarySpec, withWeight } from './canarySpec.ts'
 import { countErrorLines } from './countErrorLines.ts'
-import { findProxy } from '../../../core/proxy/findProxy.ts'
+import { findProxy } from '#core/proxy/findProxy.ts'
 import { watchAppRollout, type NewVersion, type StartResult } from '../deploy/watchAppRollout.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import { getProxyNetwork } from '../../../../shared/apps/appAddress.ts'
+import { pause } from '#shared/util/pause.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import { getProxyNetwork } from '#shared/apps/appAddress.ts'
 
 /** How long to wait for Traefik to notice a label change. By default, Traefik polls every 15 seconds. */
 const TRAEFIK_REFRESH_MS = 20_000

@@ -1,18 +1,13 @@
 // Builds the canary's service spec. Traefik balances requests across the canary and the live version only if
 // their Traefik labels match. Only the weight and the port may differ. Any other difference makes Traefik
 // drop the whole route.
-import {
-  toCanaryLabel,
-  readAppRecord,
-  weightKey,
-  type CanaryRecord,
-} from '../../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { RawSpec } from '../../../core/state/read/rawService.ts'
+import { toCanaryLabel, readAppRecord, weightKey, type CanaryRecord } from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { mountAt, mountsOf, withMounts, type RawMount } from '../../storage/index.ts'
 import { adoptTaskTemplate, withoutAliases } from '../appNetworks.ts'
 import { labelsOf, withPort, withRecord } from '../appSpec.ts'
-import { portKey } from '../../../../shared/apps/appAddress.ts'
+import { portKey } from '#shared/apps/appAddress.ts'
 
 export const canaryName = (app: string): string => `${app}-next`
 

@@ -1,6 +1,6 @@
-import { logLevel } from '../../../../shared/text/logLevel.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { readLogs } from '../../../core/logs/readLogs.ts'
+import { logLevel } from '#shared/text/logLevel.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readLogs } from '#core/logs/readLogs.ts'
 
 /** Limits how many of each task's most recent log lines are read. */
 const MAX_LINES_PER_TASK = 5000

@@ -1,14 +1,14 @@
 // Monitors canary deployments. A canary's traffic is increased in steps, and the canary is promoted after 30
 // minutes at 100%. If the canary fails or is removed manually, all traffic goes back to the live version. If
 // several Swarmdeck processes are running, only the one that runs background jobs monitors canaries.
-import type { Action } from '../../../../shared/actions/index.ts'
-import { nextShare, SHARE_STEP_MS, weightKey } from '../../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { App } from '../../../../shared/model/apps/app.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import type { Log } from '../../../core/deps.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import { startPeriodicJob } from '../../../core/jobs/periodicJob.ts'
+import type { Action } from '#shared/actions/index.ts'
+import { nextShare, SHARE_STEP_MS, weightKey } from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { App } from '#shared/model/apps/app.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import type { Log } from '#core/deps.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
+import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
 import type { WatchedApp } from '../autoDeploy/watchCommits.ts'
 
 const POLL_INTERVAL_MS = 15_000

@@ -1,9 +1,9 @@
 // Deploys an app that has no tasks, on the demo swarm.
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
-import { labRepository } from '../../../../testing/lab/labRepository.ts'
-import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
+import { labRepository } from '#testing/lab/labRepository.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 import * as copyDatabase from '../../databases/copyDatabase.ts'
 import { Operations } from '../../operations/operations.ts'
 

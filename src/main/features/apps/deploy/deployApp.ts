@@ -1,30 +1,16 @@
 // Deploys an app: builds it on one node, distributes the image, and creates or updates its service.
 import { hash } from 'bcryptjs'
-import {
-  readDeployClaim,
-  claimLabel,
-  readAppRecord,
-  type DeployClaim,
-} from '../../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import {
-  runSiteGuard,
-  unverifiedSuffix,
-  type SiteVerdict,
-} from '../../../core/actions/siteCheckAfterDeploy.ts'
-import { runSteps, type Step } from '../../../core/actions/steps.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { createService } from '../../../core/docker/api/services.ts'
-import { streamOutput } from '../../../core/actions/streamOutput.ts'
-import {
-  readService,
-  replicasOf,
-  type RawService,
-  type RawSpec,
-} from '../../../core/state/read/rawService.ts'
-import { isShutdown } from '../../../core/jobs/runningWork.ts'
+import { readDeployClaim, claimLabel, readAppRecord, type DeployClaim } from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { runSiteGuard, unverifiedSuffix, type SiteVerdict } from '#core/actions/siteCheckAfterDeploy.ts'
+import { runSteps, type Step } from '#core/actions/steps.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { createService } from '#core/docker/api/services.ts'
+import { streamOutput } from '#core/actions/streamOutput.ts'
+import { readService, replicasOf, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
+import { isShutdown } from '#core/jobs/runningWork.ts'
 import { updateServiceSpec } from '../../services/index.ts'
 import { labelsOf, withAssignedPorts, withRecord, type DeployApp } from '../appSpec.ts'
 import { findService, requireTraefik3, runCanary } from '../canary/canary.ts'
@@ -41,7 +27,7 @@ import { findCommitToSkip, withSkipped } from '../autoDeploy/skippedCommit.ts'
 import { buildAppRecord, buildVersionSpec } from './serviceSpecForVersion.ts'
 import type { PortProblem } from './watchPort.ts'
 import type { AppTools } from '../appTools.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
 
 const RESTART_TIMEOUT_MS = 12 * 60 * 60_000
 

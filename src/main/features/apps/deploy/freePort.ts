@@ -1,6 +1,6 @@
 // Chooses a new app's published port if Docker must not assign it.
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { getDockerMessage } from '../../../core/docker/toAppError.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { getDockerMessage } from '#core/docker/toAppError.ts'
 
 /** The range from which Docker assigns ports. */
 const FIRST_PORT = 30_000

@@ -1,8 +1,8 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { runPreDeployJob } from './preDeployJob.ts'
-import { createJobSpec } from '../../../core/containers/temporaryService.ts'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { mockClock, startFastClock } from '../../../../testing/fastClock.ts'
+import { createJobSpec } from '#core/containers/temporaryService.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { mockClock, startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -1,16 +1,16 @@
 // Runs the pre-deploy command as a one-off job, with the new image and the app's networks, environment,
 // secrets and volumes.
-import { AppError } from '../../../../shared/errors.ts'
-import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
-import { StallTimer } from '../../../core/actions/progressPoller.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { AppError } from '#shared/errors.ts'
+import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '#core/jobs/timeouts.ts'
+import { StallTimer } from '#core/actions/progressPoller.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import {
   createJobSpec,
   runTemporaryService,
   type TemporaryService,
-} from '../../../core/containers/temporaryService.ts'
-import { hasEnded } from '../../../core/state/taskPhase.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+} from '#core/containers/temporaryService.ts'
+import { hasEnded } from '#core/state/taskPhase.ts'
+import { pause } from '#shared/util/pause.ts'
 
 const POLL_INTERVAL_MS = 1500
 

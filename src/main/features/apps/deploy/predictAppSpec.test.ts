@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
-import { action } from '../../../../shared/actions/index.ts'
-import { toAppRecordLabel } from '../../../../shared/apps/appStateLabels.ts'
-import { MemorySwarm } from '../../../../testing/engine/memorySwarm.ts'
+import { action } from '#shared/actions/index.ts'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import { MemorySwarm } from '#testing/engine/memorySwarm.ts'
 import { createPreflightContext, listRisks, runPreflight } from '../../preflight/index.ts'
 import { proposeAppChange } from './predictAppSpec.ts'
-import { stub } from '../../../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 
 it.each([
   ['node2', undefined],

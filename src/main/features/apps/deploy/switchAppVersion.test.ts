@@ -1,12 +1,12 @@
 import { afterEach, expect, it } from 'vitest'
-import { toAppRecordLabel } from '../../../../shared/apps/appStateLabels.ts'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
-import { nodeOf } from '../../../../testing/services/swarmFixtures.ts'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
+import { nodeOf } from '#testing/services/swarmFixtures.ts'
 import { switchAppVersion } from './switchAppVersion.ts'
-import { versionLabelKey } from '../../../../shared/apps/localImages.ts'
+import { versionLabelKey } from '#shared/apps/localImages.ts'
 
 let fake: FakeEngine | undefined
 afterEach(() => fake?.close())

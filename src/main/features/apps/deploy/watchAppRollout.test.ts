@@ -1,14 +1,14 @@
 // Covers new versions that fail to start because of a wrong port or a failing health check.
 import { afterEach, expect, it, vi } from 'vitest'
-import { toAppRecordLabel } from '../../../../shared/apps/appStateLabels.ts'
-import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
 import { runCanary } from '../canary/canary.ts'
 import { watchAppRollout } from './watchAppRollout.ts'
-import { runToEnd } from '../../../core/actions/steps.ts'
+import { runToEnd } from '#core/actions/steps.ts'
 
 let fake: FakeEngine | undefined
 afterEach(async () => {

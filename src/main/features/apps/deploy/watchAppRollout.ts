@@ -1,12 +1,12 @@
 // Waits for a new app version to start. If it fails, diagnoses the cause from the app's listening ports and
 // last log lines.
-import type { AppRecord } from '../../../../shared/apps/appStateLabels.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
-import type { ProgressPoller } from '../../../core/actions/progressPoller.ts'
-import { watch, type StepProgress } from '../../../core/actions/steps.ts'
+import type { AppRecord } from '#shared/apps/appStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { watchServiceUpdate } from '#core/actions/watchServiceUpdate.ts'
+import type { ProgressPoller } from '#core/actions/progressPoller.ts'
+import { watch, type StepProgress } from '#core/actions/steps.ts'
 import { isPath } from '../../images/index.ts'
 import { diagnosePort, watchPort, type PortProblem } from './watchPort.ts'
 

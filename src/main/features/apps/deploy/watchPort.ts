@@ -1,11 +1,11 @@
 // Watches a new app version during startup. Reads /proc on the node to see whether the app listens on the
 // expected port. Also tracks failing health checks.
-import { AppError } from '../../../../shared/errors.ts'
-import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { readTasks } from '../../../core/actions/readTasks.ts'
-import { readContainerState, readPorts, type Listener } from '../../../core/hosts/containerListeners.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { readTasks } from '#core/actions/readTasks.ts'
+import { readContainerState, readPorts, type Listener } from '#core/hosts/containerListeners.ts'
+import { pause } from '#shared/util/pause.ts'
 
 const POLL_INTERVAL_MS = 3000
 /** If the app listens on other ports but not the configured one, report a wrong port after this long. */

@@ -1,8 +1,8 @@
 // Detects Deno servers and static sites.
-import { pinnedVersion } from '../../../../shared/imageTags.ts'
+import { pinnedVersion } from '#shared/imageTags.ts'
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import { tryParseJsonc } from '../../../core/platform/tryParseJson.ts'
+import { AppError } from '#shared/errors.ts'
+import { tryParseJsonc } from '#core/platform/tryParseJson.ts'
 import {
   lines,
   readPinnedVersion,

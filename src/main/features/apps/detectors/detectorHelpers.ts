@@ -1,7 +1,7 @@
 // Types and Dockerfile helpers shared by the language detectors.
-import { AppError } from '../../../../shared/errors.ts'
-import type { AppPlan, AppOverrides } from '../../../../shared/model/apps/app.ts'
-import { compareVersions } from '../../../../shared/util/compareVersions.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AppPlan, AppOverrides } from '#shared/model/apps/app.ts'
+import { compareVersions } from '#shared/util/compareVersions.ts'
 
 export interface AppFolder {
   /** Relative paths of all files, separated by `/`. */

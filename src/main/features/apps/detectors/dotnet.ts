@@ -2,8 +2,8 @@
 // into the runtime image.
 import { posix } from 'node:path'
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import { tryParseJsonc } from '../../../core/platform/tryParseJson.ts'
+import { AppError } from '#shared/errors.ts'
+import { tryParseJsonc } from '#core/platform/tryParseJson.ts'
 import {
   aptInstall,
   lines,

@@ -1,5 +1,5 @@
 // Detects Go apps. The generated Dockerfile builds a single binary and copies it into a small image.
-import { pinnedVersion } from '../../../../shared/imageTags.ts'
+import { pinnedVersion } from '#shared/imageTags.ts'
 import {
   copyRuntimeFolders,
   lines,

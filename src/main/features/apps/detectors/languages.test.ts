@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { AppOverrides } from '../../../../shared/model/apps/app.ts'
+import type { AppOverrides } from '#shared/model/apps/app.ts'
 import { detectApp } from '../build/detectApp.ts'
 
 type Files = Readonly<Record<string, string>>

@@ -1,5 +1,5 @@
 // Detects Node.js servers and static sites.
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
 import {
   aptInstall,
   lines,

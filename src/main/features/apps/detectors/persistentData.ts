@@ -1,6 +1,6 @@
 // Detects whether an app stores data on disk, in an embedded database or a Dockerfile VOLUME.
 import { posix } from 'node:path'
-import type { AppData, AppPlan } from '../../../../shared/model/apps/app.ts'
+import type { AppData, AppPlan } from '#shared/model/apps/app.ts'
 import { readDenoSources } from './deno.ts'
 import { envExampleFiles, type AppFolder } from './detectorHelpers.ts'
 

@@ -1,5 +1,5 @@
 // Detects PHP apps and serves them with Apache, installing Composer packages and required extensions.
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
 import {
   aptInstall,
   lines,

@@ -1,5 +1,5 @@
 // Detects static sites and generates the nginx stage that serves static files.
-import { pinnedImage } from '../../../../shared/imageTags.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
 import { lines, type Detect } from './detectorHelpers.ts'
 
 /**

@@ -1,13 +1,13 @@
 // Removes the images and node labels of app versions that are no longer in the version history.
-import { readCanaryRecord, readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { imageOf, type RawService, type RawSpec } from '../../../core/state/read/rawService.ts'
+import { readCanaryRecord, readAppRecord } from '#shared/apps/appStateLabels.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { imageOf, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
 import { labelsOf } from '../appSpec.ts'
 import { pruneRegistry } from '../registry/builtInRegistry.ts'
-import { localImageName, versionLabelKey } from '../../../../shared/apps/localImages.ts'
+import { localImageName, versionLabelKey } from '#shared/apps/localImages.ts'
 import { pruneLocalImages, type RetainedImages } from '../../images/index.ts'
-import { toFamiliarName, toFamiliarRepository } from '../../../core/images/repoDigests.ts'
+import { toFamiliarName, toFamiliarRepository } from '#core/images/repoDigests.ts'
 
 /** Returns the versions to keep: running versions, the version history, and Docker's rollback target. */
 export function getRetainedVersions(app: string, services: readonly RawService[]): RetainedImages {

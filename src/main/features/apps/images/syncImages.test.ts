@@ -1,12 +1,12 @@
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
-import { toAppRecordLabel } from '../../../../shared/apps/appStateLabels.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { bodiesByPath, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { byId, nodeOf, serviceOf } from '../../../../testing/services/swarmFixtures.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { bodiesByPath, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { byId, nodeOf, serviceOf } from '#testing/services/swarmFixtures.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
 import { syncImages } from './syncImages.ts'
 import { forEachPeriodically } from '../canary/monitorCanaries.ts'
-import { localImageName, versionLabelKey } from '../../../../shared/apps/localImages.ts'
+import { localImageName, versionLabelKey } from '#shared/apps/localImages.ts'
 
 afterEach(() => void vi.useRealTimers())
 

@@ -1,23 +1,18 @@
 // Copies the built image of an app or stack to nodes that lost it or joined the swarm later. This applies only to
 // images without a registry. The image comes from another node or from the registry embedded in Swarmdeck. If several
 // Swarmdeck processes share a data folder, only the one that runs background jobs copies images.
-import { appsOf } from '../../../../shared/apps/appStateLabels.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { mayRunWhenStarted } from '../../../../shared/swarm/constraintMatch.ts'
-import { ownConstraints } from '../../../../shared/swarm/dataPin.ts'
-import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import type { Log } from '../../../core/deps.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import {
-  isLocalImage,
-  isPinnedImage,
-  versionLabelKey,
-  parseBuiltImage,
-} from '../../../../shared/apps/localImages.ts'
+import { appsOf } from '#shared/apps/appStateLabels.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { mayRunWhenStarted } from '#shared/swarm/constraintMatch.ts'
+import { ownConstraints } from '#shared/swarm/dataPin.ts'
+import { isImageConstraint } from '#shared/swarm/imageConstraint.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { Log } from '#core/deps.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { isLocalImage, isPinnedImage, versionLabelKey, parseBuiltImage } from '#shared/apps/localImages.ts'
 import { copyImage } from '../../images/index.ts'
 import { readNodeImages } from '../../stacks/index.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { stub } from '../../../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import { withDatabases } from './createPreview.ts'
 import type { Environment } from './inheritedSettings.ts'
 

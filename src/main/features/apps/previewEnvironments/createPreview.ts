@@ -1,8 +1,8 @@
 // Creates a preview: resolves its branch and environment, then deploys it like any other app.
 import { toBuildFields } from '../autoDeploy/deployLatestCommit.ts'
-import { deployApp as deployAppAction } from '../../../../shared/actions/apps.ts'
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { noAddress, readAppAddress } from '../../../../shared/apps/appAddress.ts'
+import { deployApp as deployAppAction } from '#shared/actions/apps.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { noAddress, readAppAddress } from '#shared/apps/appAddress.ts'
 import {
   isSameOrigin,
   readPreviewMark,
@@ -10,17 +10,17 @@ import {
   previewNames,
   readPreviewSettings,
   previewsOf,
-} from '../../../../shared/apps/appPreviews.ts'
-import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
-import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
-import { getDatabaseResources } from '../../../../shared/databases/databaseStateLabels.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { PreviewMark } from '../../../../shared/model/apps/appPreview.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import { consequence } from '../../../core/actions/previewText.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { readService } from '../../../core/state/read/rawService.ts'
+} from '#shared/apps/appPreviews.ts'
+import { readAppRecord } from '#shared/apps/appStateLabels.ts'
+import { versionOf } from '#shared/swarm/secretAndConfigVersions.ts'
+import { getDatabaseResources } from '#shared/databases/databaseStateLabels.ts'
+import { AppError } from '#shared/errors.ts'
+import type { PreviewMark } from '#shared/model/apps/appPreview.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readService } from '#core/state/read/rawService.ts'
 import { labelsOf } from '../appSpec.ts'
 import { deployApp } from '../deploy/deployApp.ts'
 import { resolveAppResources } from '../deploy/resolveAppResources.ts'

@@ -1,23 +1,23 @@
 // Computes the settings that a preview environment inherits from its parent app, and the resources that it
 // shares with that app.
 import { z } from 'zod'
-import { basicAuthKey, getProxyNetwork, routerLabelPrefix } from '../../../../shared/apps/appAddress.ts'
+import { basicAuthKey, getProxyNetwork, routerLabelPrefix } from '#shared/apps/appAddress.ts'
 import {
   dataVariables,
   toPreviewMarkLabel,
   sharedVariables,
   type PreviewNames,
-} from '../../../../shared/apps/appPreviews.ts'
-import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
-import type { PreviewMark, PreviewSettings, PreviewShares } from '../../../../shared/model/apps/appPreview.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'
-import { consequence, formatList } from '../../../core/actions/previewText.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { RawSpec } from '../../../core/state/read/rawService.ts'
+} from '#shared/apps/appPreviews.ts'
+import { readAppRecord } from '#shared/apps/appStateLabels.ts'
+import type { PreviewMark, PreviewSettings, PreviewShares } from '#shared/model/apps/appPreview.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { volumesFor } from '#shared/apps/newAppDefaults.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { labelsOf, variablesOf } from '../appSpec.ts'
 import { readProxyVariables } from '../proxyVariables.ts'
-import { withoutRoute } from '../../../core/proxy/traefikLabels.ts'
+import { withoutRoute } from '#core/proxy/traefikLabels.ts'
 
 /** The runtime settings of an app. Except for `data`, the fields are named as in the `app.deploy` action. */
 export interface Environment {

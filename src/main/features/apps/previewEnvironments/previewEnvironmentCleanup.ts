@@ -6,12 +6,12 @@ import {
   isPreviewVolume,
   readPreviewMark,
   readPreviewSettings,
-} from '../../../../shared/apps/appPreviews.ts'
-import { readDeployClaim, readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Step } from '../../../core/actions/steps.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { RawService, RawSpec } from '../../../core/state/read/rawService.ts'
+} from '#shared/apps/appPreviews.ts'
+import { readDeployClaim, readAppRecord } from '#shared/apps/appStateLabels.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Step } from '#core/actions/steps.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import type { RawService, RawSpec } from '#core/state/read/rawService.ts'
 import { updateServiceSpec } from '../../services/index.ts'
 import { labelsOf } from '../appSpec.ts'
 

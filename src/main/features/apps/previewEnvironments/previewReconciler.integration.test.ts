@@ -4,19 +4,11 @@ import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import type { Action } from '../../../../shared/actions/index.ts'
-import {
-  dismissedLabel,
-  toPreviewMarkLabel,
-  previewSettingsLabel,
-} from '../../../../shared/apps/appPreviews.ts'
-import { toAppRecordLabel } from '../../../../shared/apps/appStateLabels.ts'
-import type { AppBuild } from '../../../../shared/model/apps/app.ts'
-import {
-  previewSettings,
-  type PreviewSettings,
-  type PullRequest,
-} from '../../../../shared/model/apps/appPreview.ts'
+import type { Action } from '#shared/actions/index.ts'
+import { dismissedLabel, toPreviewMarkLabel, previewSettingsLabel } from '#shared/apps/appPreviews.ts'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import type { AppBuild } from '#shared/model/apps/app.ts'
+import { previewSettings, type PreviewSettings, type PullRequest } from '#shared/model/apps/appPreview.ts'
 import { createRepositories } from './repositories.ts'
 import { PreviewReconciler } from './previewReconciler.ts'
 

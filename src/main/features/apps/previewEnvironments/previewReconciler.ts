@@ -1,7 +1,7 @@
 // Creates previews for matching branches and pull requests, and removes them when the branch is deleted or the
 // pull request closes. Nothing is removed while the repository cannot be read.
-import { action, type Action, type ActionInput } from '../../../../shared/actions/index.ts'
-import { readAppAddress } from '../../../../shared/apps/appAddress.ts'
+import { action, type Action, type ActionInput } from '#shared/actions/index.ts'
+import { readAppAddress } from '#shared/apps/appAddress.ts'
 import {
   matchesAnyPattern,
   isAutomatic,
@@ -10,15 +10,15 @@ import {
   readPreviewMark,
   previewNames,
   readPreviewSettings,
-} from '../../../../shared/apps/appPreviews.ts'
-import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
-import type { AppSource } from '../../../../shared/model/apps/app.ts'
-import type { PreviewMark, PreviewReport, PullRequest } from '../../../../shared/model/apps/appPreview.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { pluralize } from '../../../core/actions/previewText.ts'
-import type { Branches } from '../../../core/git/queryGit.ts'
-import type { AppStore } from '../../../core/store/appStore.ts'
+} from '#shared/apps/appPreviews.ts'
+import { readAppRecord } from '#shared/apps/appStateLabels.ts'
+import type { AppSource } from '#shared/model/apps/app.ts'
+import type { PreviewMark, PreviewReport, PullRequest } from '#shared/model/apps/appPreview.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { pluralize } from '#core/actions/previewText.ts'
+import type { Branches } from '#core/git/queryGit.ts'
+import type { AppStore } from '#core/store/appStore.ts'
 import { shouldResumeDeploy } from '../build/recordBuild.ts'
 import type { FollowedBranch } from '../autoDeploy/watchCommits.ts'
 import type { Repositories } from './repositories.ts'

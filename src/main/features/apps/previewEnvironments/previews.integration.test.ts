@@ -2,12 +2,12 @@
 import { createHmac } from 'node:crypto'
 import { request } from 'node:http'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { ActionInput } from '../../../../shared/actions/index.ts'
-import { contract, type Client } from '../../../../shared/contract/index.ts'
-import { localClient } from '../../../../shared/rpc/localClient.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { contract, type Client } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
 import type { WebHost } from '../../../server/webServer.ts'
-import { startTestHost } from '../../../../testing/server/webHostFixture.ts'
-import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
+import { startTestHost } from '#testing/server/webHostFixture.ts'
+import { testApp, type TestApp } from '#testing/appFixture.ts'
 
 let app: TestApp
 let host: WebHost

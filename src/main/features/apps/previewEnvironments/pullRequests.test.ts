@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { parseRepositoryUrl } from '../../../core/git/gitAddress.ts'
+import { parseRepositoryUrl } from '#core/git/gitAddress.ts'
 import { listOpenPullRequests } from './pullRequests.ts'
 
 async function read(path: string, body: unknown, login: string | null = 'ada:token') {

@@ -1,12 +1,12 @@
 // Reads pull requests from the GitHub, GitLab or Gitea API. Git itself does not know which pull requests are
 // open or come from a fork.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import type { PullRequest } from '../../../../shared/model/apps/appPreview.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
-import type { GitDeps } from '../../../core/git/runGit.ts'
-import { parseRepositoryUrl, redactUrl } from '../../../core/git/gitAddress.ts'
+import { AppError } from '#shared/errors.ts'
+import type { PullRequest } from '#shared/model/apps/appPreview.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
+import type { GitDeps } from '#core/git/runGit.ts'
+import { parseRepositoryUrl, redactUrl } from '#core/git/gitAddress.ts'
 
 /** The UI shows a pull request's URL as a link, so only HTTP and HTTPS URLs are allowed. */
 const httpUrlSchema = z

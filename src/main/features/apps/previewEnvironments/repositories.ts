@@ -1,8 +1,8 @@
 // Repository access for preview environments. The demo uses a fake implementation.
-import type { AppSource, AppOverrides } from '../../../../shared/model/apps/app.ts'
-import type { PullRequest } from '../../../../shared/model/apps/appPreview.ts'
-import { listBranches, type Branches } from '../../../core/git/queryGit.ts'
-import type { GitDeps } from '../../../core/git/runGit.ts'
+import type { AppSource, AppOverrides } from '#shared/model/apps/app.ts'
+import type { PullRequest } from '#shared/model/apps/appPreview.ts'
+import { listBranches, type Branches } from '#core/git/queryGit.ts'
+import type { GitDeps } from '#core/git/runGit.ts'
 import { inspectSource, type InspectedSource } from '../build/inspectSource.ts'
 import { getPullRequest, listOpenPullRequests } from './pullRequests.ts'
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import type { SiteCheck } from '../../../../shared/model/apps/app.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { retryLabelKey, withCertificateRetry } from '../../../../shared/compose/certificateRetry.ts'
-import { sampleService } from '../../../../testing/state/samples.ts'
-import { canonicalizeSpec } from '../../../core/compose/canonicalizeSpec.ts'
+import type { SiteCheck } from '#shared/model/apps/app.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { retryLabelKey, withCertificateRetry } from '#shared/compose/certificateRetry.ts'
+import { sampleService } from '#testing/state/samples.ts'
+import { canonicalizeSpec } from '#core/compose/canonicalizeSpec.ts'
 import { CertificateRetrier } from './certificateRetrier.ts'
 
 const labels = { 'swarmdeck.domains': 'a.test', 'traefik.http.routers.shop_web.tls.certresolver': 'le' }

@@ -1,8 +1,8 @@
 // Retries the failed certificate requests of apps and projects, for example if the DNS record was created late.
-import type { Action } from '../../../../shared/actions/index.ts'
-import type { SiteCheck } from '../../../../shared/model/apps/app.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { isRetryDue, listCertifiedDomains } from '../../../../shared/compose/certificateRetry.ts'
+import type { Action } from '#shared/actions/index.ts'
+import type { SiteCheck } from '#shared/model/apps/app.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { isRetryDue, listCertifiedDomains } from '#shared/compose/certificateRetry.ts'
 
 export interface CertificateRetrierDeps {
   /** Sends an HTTP request to the domain. The result also shows whether the domain points to this swarm. */

@@ -1,24 +1,24 @@
 // Adds the user's own certificates to Swarmdeck's Traefik, and removes them. Each is two secrets and a config for
 // Traefik's file provider, which one update mounts together.
 import { posix } from 'node:path'
-import { withoutSecrets, type ActionOf } from '../../../../shared/actions/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
+import { withoutSecrets, type ActionOf } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
 import {
   CERTIFICATE_LABEL,
   listOwnCertificates,
   toCertificateLabel,
-} from '../../../../shared/network/ownCertificates.ts'
-import { readProxySettings } from '../../../../shared/network/proxyService.ts'
-import { readSpecFiles } from '../../../../shared/services/serviceSettings.ts'
-import { shellLine, shlexJoin } from '../../../../shared/text/shellQuote.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import { defineAction, type ActionContext } from '../../../core/actions/defineAction.ts'
-import { consequence, formatList } from '../../../core/actions/previewText.ts'
-import { runSteps, watch, type Step } from '../../../core/actions/steps.ts'
-import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
-import { parseCertificate, type Certificate } from '../../../core/certificates/parseCertificate.ts'
-import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'
-import { listObjects } from '../../../core/state/read/secretsAndConfigs.ts'
+} from '#shared/network/ownCertificates.ts'
+import { readProxySettings } from '#shared/network/proxyService.ts'
+import { readSpecFiles } from '#shared/services/serviceSettings.ts'
+import { shellLine, shlexJoin } from '#shared/text/shellQuote.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import { defineAction, type ActionContext } from '#core/actions/defineAction.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import { runSteps, watch, type Step } from '#core/actions/steps.ts'
+import { watchServiceUpdate } from '#core/actions/watchServiceUpdate.ts'
+import { parseCertificate, type Certificate } from '#core/certificates/parseCertificate.ts'
+import { readService, type RawSpec } from '#core/state/read/rawService.ts'
+import { listObjects } from '#core/state/read/secretsAndConfigs.ts'
 import { updateServiceSpec } from '../../services/index.ts'
 import { proxyFiles } from '../../stacks/index.ts'
 import { describeServedCertificates } from './describeServedCertificates.ts'

@@ -1,12 +1,12 @@
 // Asks Traefik which certificate it serves for each site that a new certificate covers. Traefik prefers an exact
 // name to a wildcard, so a site may keep its certificate from Let's Encrypt.
-import { AppError } from '../../../../shared/errors.ts'
-import { findRoutes } from '../../../../shared/network/siteCheckUrls.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import type { Certificate } from '../../../core/certificates/parseCertificate.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'
+import { AppError } from '#shared/errors.ts'
+import { findRoutes } from '#shared/network/siteCheckUrls.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { Certificate } from '#core/certificates/parseCertificate.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
+import { findRunningNodes } from '#core/state/findRunningNodes.ts'
 import { probeThroughSsh } from '../../siteChecks/index.ts'
 
 const PARALLEL_REQUESTS = 8

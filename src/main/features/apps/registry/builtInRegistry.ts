@@ -1,20 +1,15 @@
 // Selects the built-in registry for an app, reads its credentials and deletes old versions.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import {
-  relayService,
-  findRegistryStore,
-  storeService,
-  swarmRegistry,
-} from '../../../../shared/apps/swarmRegistry.ts'
-import { SERVICE_NAME_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { execInContainer } from '../../../core/docker/containerExec.ts'
-import { listContainers } from '../../../core/docker/api/containers.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { relayService, findRegistryStore, storeService, swarmRegistry } from '#shared/apps/swarmRegistry.ts'
+import { SERVICE_NAME_LABEL } from '#shared/util/dockerLabels.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { execInContainer } from '#core/docker/containerExec.ts'
+import { listContainers } from '#core/docker/api/containers.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { encodeRegistryAuth } from '../../registries/index.ts'
 import { passwordFile, registryUser, storeConfigPath, storeFolder } from './registryStackFiles.ts'
 

@@ -2,9 +2,9 @@
 // forwards requests to it from every node.
 import { randomBytes } from 'node:crypto'
 import { hash } from 'bcryptjs'
-import { pinnedImage } from '../../../../shared/imageTags.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { REGISTRY_PORT } from '../../../../shared/apps/swarmRegistry.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { REGISTRY_PORT } from '#shared/apps/swarmRegistry.ts'
 
 export const storeImage = pinnedImage('registry')
 export const relayImage = pinnedImage('nginx')

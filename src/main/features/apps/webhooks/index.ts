@@ -1,14 +1,14 @@
 // Receives Git webhooks (one endpoint per cluster). Deliveries are saved to the database, where the commit
 // poller can see them even from another process. The poller then checks the repository immediately.
 import type { IncomingHttpHeaders } from 'node:http'
-import type { Caller, Handlers } from '../../../../shared/contract/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { WebhookDelivery } from '../../../../shared/model/apps/webhook.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import type { Core } from '../../../core/core.ts'
-import { parseRepositoryUrl } from '../../../core/git/gitAddress.ts'
-import { owners } from '../../../core/store/secrets.ts'
-import { createWebhookStore } from '../../../core/store/webhookStore.ts'
+import type { Caller, Handlers } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { WebhookDelivery } from '#shared/model/apps/webhook.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { Core } from '#core/core.ts'
+import { parseRepositoryUrl } from '#core/git/gitAddress.ts'
+import { owners } from '#core/store/secrets.ts'
+import { createWebhookStore } from '#core/store/webhookStore.ts'
 import type { FollowedRepository } from '../autoDeploy/watchCommits.ts'
 import { generateSecret, parseRepositoryName, senderOf, verifySignature } from './signature.ts'
 

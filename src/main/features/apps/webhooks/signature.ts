@@ -2,8 +2,8 @@
 import { createHmac, randomBytes } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 import { z } from 'zod'
-import type { WebhookDelivery } from '../../../../shared/model/apps/webhook.ts'
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import type { WebhookDelivery } from '#shared/model/apps/webhook.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
 import { tokensMatch } from '../../accessTokens/index.ts'
 
 const prefix = 'whsec_'

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { stub } from '../../../../testing/stub.ts'
-import { openMemoryDatabase } from '../../../core/store/database.ts'
+import { stub } from '#testing/stub.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
 import { createWebhooks } from './index.ts'
 
 it.each([

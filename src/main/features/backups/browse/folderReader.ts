@@ -1,9 +1,9 @@
 // Caches the folders of snapshots. Each start of restic takes about a second, so the subfolders of an opened folder
 // are listed in advance.
-import { joinPath } from '../../../../shared/model/containers/containerFile.ts'
+import { joinPath } from '#shared/model/containers/containerFile.ts'
 import type { ResticContainer } from '../restic/resticContainer.ts'
 import { listPaths, type Listing, type SnapshotRef } from './listPaths.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 
 const MAX_PREFETCHED_FOLDERS = 100
 const MAX_CACHED_ENTRIES = 50_000

@@ -1,9 +1,9 @@
 // Lists folders of a snapshot with `restic ls`.
 import { z } from 'zod'
-import { folderOf } from '../../../../shared/model/containers/containerFile.ts'
-import { MAX_LISTED_FILES, type BackupFile } from '../../../../shared/storage/backupFiles.ts'
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import { folderOf } from '#shared/model/containers/containerFile.ts'
+import { MAX_LISTED_FILES, type BackupFile } from '#shared/storage/backupFiles.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
 import type { Repository } from '../restic/repository.ts'
 import type { ResticContainer } from '../restic/resticContainer.ts'
 

@@ -1,7 +1,7 @@
 // Finds cluster definitions with a damaged manifest. Such a definition is missing from the list of backups,
 // so it is reported as a problem of its backup destination.
-import { AppError } from '../../../../shared/errors.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import { AppError } from '#shared/errors.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import type { BackupStorage, StoredFile } from '../storage/storage.ts'
 import { readDefinitionManifest } from './definitionFiles.ts'
 import { isDefinitionPath } from './definitionPaths.ts'

@@ -1,12 +1,9 @@
 // Reads, encrypts and decrypts the files of a cluster definition, which is a backup of a swarm's
 // configuration.
-import { AppError } from '../../../../shared/errors.ts'
-import {
-  definitionManifest,
-  type DefinitionManifest,
-} from '../../../../shared/storage/clusterDefinitionManifest.ts'
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
-import { compressStream, decompressStream } from '../../../core/transfer/compression.ts'
+import { AppError } from '#shared/errors.ts'
+import { definitionManifest, type DefinitionManifest } from '#shared/storage/clusterDefinitionManifest.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
+import { compressStream, decompressStream } from '#core/transfer/compression.ts'
 import { cryptStream } from '../encryption/encryption.ts'
 import { isWrongPassphrase } from '../manifests.ts'
 import type { BackupStorage } from '../storage/storage.ts'

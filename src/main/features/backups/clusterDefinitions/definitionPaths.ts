@@ -1,6 +1,6 @@
 // Cluster definitions are stored in _definitions/SWARM_ID/SERIES/. Older Swarmdeck releases ignore these
 // folders, because they read and delete only files directly in CLUSTER/NAME/.
-import type { DefinitionManifest } from '../../../../shared/storage/clusterDefinitionManifest.ts'
+import type { DefinitionManifest } from '#shared/storage/clusterDefinitionManifest.ts'
 
 /**
  * A series is all cluster definitions that were saved for the same swarm, stack and backup rule. Retention

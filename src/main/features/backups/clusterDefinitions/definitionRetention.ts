@@ -1,5 +1,5 @@
-import type { RetentionPolicy } from '../../../../shared/storage/backup.ts'
-import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
+import type { RetentionPolicy } from '#shared/storage/backup.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
 import { seriesIdOf } from '../inventory/backupIdentity.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { findProtectedBackups } from '../maintenance/retention.ts'

@@ -2,22 +2,19 @@
 // definition's manifest is written last, so a file without a manifest is left over from an interrupted
 // backup.
 import { hash, randomBytes } from 'node:crypto'
-import { AppError } from '../../../../shared/errors.ts'
-import { isUsable } from '../../../../shared/storage/backup.ts'
-import { clusterDefinition, type ClusterDefinition } from '../../../../shared/state/clusterDefinition.ts'
-import type {
-  DefinitionManifest,
-  DefinitionSummary,
-} from '../../../../shared/storage/clusterDefinitionManifest.ts'
-import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import type { Log } from '../../../core/deps.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import { withPeriodicGc } from '../../../core/platform/garbageCollector.ts'
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import { AppError } from '#shared/errors.ts'
+import { isUsable } from '#shared/storage/backup.ts'
+import { clusterDefinition, type ClusterDefinition } from '#shared/state/clusterDefinition.ts'
+import type { DefinitionManifest, DefinitionSummary } from '#shared/storage/clusterDefinitionManifest.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import type { Log } from '#core/deps.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
+import { withPeriodicGc } from '#core/platform/garbageCollector.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
 import { seriesIdOf } from '../inventory/backupIdentity.ts'
 import type { BackupRef, BackupStore } from '../backupTypes.ts'
-import { StreamMonitor } from '../../../core/transfer/compression.ts'
+import { StreamMonitor } from '#core/transfer/compression.ts'
 import { folderOf, writeManifest } from '../manifests.ts'
 import { findUndersizedBackups } from '../maintenance/retention.ts'
 import { PARTIAL_FILE_SUFFIX } from '../storage/storage.ts'

@@ -5,7 +5,7 @@ import {
   pinnedTo,
   service,
   volume,
-} from '../../../../testing/backups/servicesAndVolumesFixture.ts'
+} from '#testing/backups/servicesAndVolumesFixture.ts'
 import { planBackup } from '../create/backupPlan.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { findDataBackupsForDefinition } from './findDataBackupsForDefinition.ts'

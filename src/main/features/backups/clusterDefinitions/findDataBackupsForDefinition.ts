@@ -1,8 +1,8 @@
 // Decides which data backups belong to a cluster definition.
-import { isUsable } from '../../../../shared/storage/backup.ts'
-import type { ClusterDefinition, SavedData } from '../../../../shared/state/clusterDefinition.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
+import { isUsable } from '#shared/storage/backup.ts'
+import type { ClusterDefinition, SavedData } from '#shared/state/clusterDefinition.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
 import { dataIdOf, dataIdOfBackup } from '../inventory/backupIdentity.ts'
 import type { BackupPlan } from '../create/backupPlan.ts'

@@ -1,5 +1,5 @@
-import type { ClusterDefinition } from '../../../../shared/state/clusterDefinition.ts'
-import type { DefinitionGap } from '../../../../shared/storage/clusterDefinitionManifest.ts'
+import type { ClusterDefinition } from '#shared/state/clusterDefinition.ts'
+import type { DefinitionGap } from '#shared/storage/clusterDefinitionManifest.ts'
 
 const createGapFactory =
   (severity: DefinitionGap['severity']) =>

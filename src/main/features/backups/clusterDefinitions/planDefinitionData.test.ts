@@ -1,12 +1,7 @@
 import { expect, test } from 'vitest'
-import { backupAt } from '../../../../testing/backups/backupFixture.ts'
-import {
-  bind,
-  definitionWith,
-  savedData,
-  savedService,
-} from '../../../../testing/backups/definitionFixture.ts'
-import type { ClusterDefinition } from '../../../../shared/state/clusterDefinition.ts'
+import { backupAt } from '#testing/backups/backupFixture.ts'
+import { bind, definitionWith, savedData, savedService } from '#testing/backups/definitionFixture.ts'
+import type { ClusterDefinition } from '#shared/state/clusterDefinition.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { noteGap } from './missingDataWarnings.ts'
 import { planDefinitionData } from './planDefinitionData.ts'

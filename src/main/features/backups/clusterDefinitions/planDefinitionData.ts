@@ -1,25 +1,25 @@
 // Decides which data a restore of a cluster definition loads, and what it lacks. Needs no target nodes, so that
 // the restore and the test of a definition share it.
-import { readPreviewMark } from '../../../../shared/apps/appPreviews.ts'
-import { readCanaryRecord } from '../../../../shared/apps/appStateLabels.ts'
-import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { findRestoreCandidates } from '../../../../shared/storage/backup.ts'
+import { readPreviewMark } from '#shared/apps/appPreviews.ts'
+import { readCanaryRecord } from '#shared/apps/appStateLabels.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
+import { AppError } from '#shared/errors.ts'
+import { findRestoreCandidates } from '#shared/storage/backup.ts'
 import type {
   ClusterDefinition,
   SavedData,
   SavedNode,
   SavedService,
   SavedVolume,
-} from '../../../../shared/state/clusterDefinition.ts'
-import type { DataRisk } from '../../../../shared/model/data/dataRisk.ts'
-import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts'
-import { boundFolderOf, isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { findCoverage, listOmittedPaths } from '../../../../shared/storage/pathCoverage.ts'
-import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { labelMap } from '../../../core/docker/fieldSchemas.ts'
-import { findPinnedNodeReference } from '../../../../shared/swarm/lostNode.ts'
+} from '#shared/state/clusterDefinition.ts'
+import type { DataRisk } from '#shared/model/data/dataRisk.ts'
+import { isNetworkFileSystem } from '#shared/storage/classifyMount.ts'
+import { boundFolderOf, isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { findCoverage, listOmittedPaths } from '#shared/storage/pathCoverage.ts'
+import { volumeKind } from '#shared/storage/shareOptions.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { labelMap } from '#core/docker/fieldSchemas.ts'
+import { findPinnedNodeReference } from '#shared/swarm/lostNode.ts'
 import { summarizeSpec } from '../../services/index.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
 import { dataIdOfBackup } from '../inventory/backupIdentity.ts'

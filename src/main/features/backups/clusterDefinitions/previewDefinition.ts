@@ -1,13 +1,13 @@
 // Builds the part of a backup's preview that describes the cluster definition.
-import { retentionPolicy } from '../../../../shared/storage/backup.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import { consequence } from '../../../core/actions/previewText.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import { retentionPolicy } from '#shared/storage/backup.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
 import type { BackupAction } from '../create/backupPlan.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { planDefinition } from './captureDefinition.ts'
 import { findExpiredDefinitions } from './definitionRetention.ts'
-import { READER_IMAGE } from '../../../core/containers/readSecretValues.ts'
+import { READER_IMAGE } from '#core/containers/readSecretValues.ts'
 
 export function describeDefinition(
   action: BackupAction,

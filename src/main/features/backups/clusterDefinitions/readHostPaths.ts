@@ -1,10 +1,10 @@
 // Records the type, owner and mode of the host paths that services mount, so that a restore can recreate a
 // folder that has no backup.
-import type { SavedHostPath } from '../../../../shared/state/clusterDefinition.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
-import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import type { SavedHostPath } from '#shared/state/clusterDefinition.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
+import { isSystemPath } from '#shared/storage/classifyMount.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import type { SwarmSnapshot } from './readSwarm.ts'
 import { createMountReader } from './savedMounts.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { TEMPORARY_LABEL } from '../../../../shared/model/swarm/service.ts'
-import { MemorySwarm } from '../../../../testing/engine/memorySwarm.ts'
+import { TEMPORARY_LABEL } from '#shared/model/swarm/service.ts'
+import { MemorySwarm } from '#testing/engine/memorySwarm.ts'
 import { readSwarm } from './readSwarm.ts'
 
 test('saves a service without the temporary changes of a running operation', async () => {

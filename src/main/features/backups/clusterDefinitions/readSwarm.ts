@@ -1,25 +1,21 @@
 // Reads the Docker objects for a cluster definition. The specs come from the running swarm, so it does not
 // matter which tool deployed a stack.
 import { z } from 'zod'
-import type {
-  ClusterDefinition,
-  SavedObject,
-  SavedVolume,
-} from '../../../../shared/state/clusterDefinition.ts'
-import { TEMPORARY_LABEL } from '../../../../shared/model/swarm/service.ts'
-import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import { withPath } from '../../../../shared/util/json.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { labelMap, parseRecord, stackOf, text } from '../../../core/docker/fieldSchemas.ts'
-import { listRawObjects } from '../../../core/docker/api/objects.ts'
-import { readUnlistedNetworks } from '../../../core/state/read/unlistedNetworks.ts'
-import { collectFromServices } from '../../../core/state/read/rawServices.ts'
+import type { ClusterDefinition, SavedObject, SavedVolume } from '#shared/state/clusterDefinition.ts'
+import { TEMPORARY_LABEL } from '#shared/model/swarm/service.ts'
+import { isHostPath } from '#shared/storage/hostPaths.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { withPath } from '#shared/util/json.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { labelMap, parseRecord, stackOf, text } from '#core/docker/fieldSchemas.ts'
+import { listRawObjects } from '#core/docker/api/objects.ts'
+import { readUnlistedNetworks } from '#core/state/read/unlistedNetworks.ts'
+import { collectFromServices } from '#core/state/read/rawServices.ts'
 import { inspectVolume } from '../../storage/index.ts'
 import { readInventory } from '../inventory/readDataInventory.ts'
 import type { Inventory } from '../create/backupPlan.ts'
-import { readStoppedLocation } from '../../../core/state/read/stoppedSpec.ts'
-import { scratchLabel } from '../../../core/containers/scratchContainers.ts'
+import { readStoppedLocation } from '#core/state/read/stoppedSpec.ts'
+import { scratchLabel } from '#core/containers/scratchContainers.ts'
 
 export interface SwarmSnapshot extends Pick<
   ClusterDefinition,

@@ -1,15 +1,10 @@
 // Classifies the mounts of a service in a cluster definition, using what its nodes reported at backup time.
-import type { ClusterDefinition, SavedHostPath } from '../../../../shared/state/clusterDefinition.ts'
-import {
-  classifyMount,
-  hostPathOf,
-  isLogFolder,
-  type MountClass,
-} from '../../../../shared/storage/classifyMount.ts'
-import { isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
-import { recordOf, type Json } from '../../../../shared/util/json.ts'
-import { toMountFacts } from '../../../core/state/records/mountsRecord.ts'
+import type { ClusterDefinition, SavedHostPath } from '#shared/state/clusterDefinition.ts'
+import { classifyMount, hostPathOf, isLogFolder, type MountClass } from '#shared/storage/classifyMount.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import { volumeKind } from '#shared/storage/shareOptions.ts'
+import { recordOf, type Json } from '#shared/util/json.ts'
+import { toMountFacts } from '#core/state/records/mountsRecord.ts'
 import { mountsOf } from '../../services/index.ts'
 import { backupLabel } from '../databases/databaseImages.ts'
 

@@ -1,11 +1,11 @@
 // Tests whether a cluster could be rebuilt from a saved definition and its data backups. The test changes
 // nothing in the cluster.
-import { AppError } from '../../../../shared/errors.ts'
-import type { ClusterDefinition } from '../../../../shared/state/clusterDefinition.ts'
-import type { DefinitionGap } from '../../../../shared/storage/clusterDefinitionManifest.ts'
-import { consequence, formatList, pluralize } from '../../../core/actions/previewText.ts'
-import { defineAction, type ActionContext } from '../../../core/actions/defineAction.ts'
-import { runSteps, type Step } from '../../../core/actions/steps.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ClusterDefinition } from '#shared/state/clusterDefinition.ts'
+import type { DefinitionGap } from '#shared/storage/clusterDefinitionManifest.ts'
+import { consequence, formatList, pluralize } from '#core/actions/previewText.ts'
+import { defineAction, type ActionContext } from '#core/actions/defineAction.ts'
+import { runSteps, type Step } from '#core/actions/steps.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { BackupRef, StoredBackup } from '../backupTypes.ts'

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers'
 import { expect, it } from 'vitest'
-import { createFileEntry, createTarStream } from '../../../core/docker/tar.ts'
+import { createFileEntry, createTarStream } from '#core/docker/tar.ts'
 import { verifyImageArchive } from './verifyImageArchive.ts'
 
 const CHUNK_BYTES = 70_000

@@ -2,9 +2,9 @@
 // The containerd store also exports an image without its layers if it has one of them only in unpacked form.
 import { PassThrough } from 'node:stream'
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
-import { tarEntries } from '../../../core/docker/tarEntries.ts'
+import { AppError } from '#shared/errors.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
+import { tarEntries } from '#core/docker/tarEntries.ts'
 
 const TAR_END = Buffer.alloc(1024)
 /** Both image stores write this file. It lists the files for the platform of the exporting node. */

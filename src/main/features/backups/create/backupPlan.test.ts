@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { DataSource } from '../../../../shared/storage/backup.ts'
-import { taskOf } from '../../../../testing/services/swarmFixtures.ts'
+import { AppError } from '#shared/errors.ts'
+import type { DataSource } from '#shared/storage/backup.ts'
+import { taskOf } from '#testing/services/swarmFixtures.ts'
 import { nameOf, planBackup, type BackupPlan } from './backupPlan.ts'
 import { describeOmissions } from './createBackups.ts'
 import {
@@ -12,7 +12,7 @@ import {
   service,
   STOPPED,
   volume,
-} from '../../../../testing/backups/servicesAndVolumesFixture.ts'
+} from '#testing/backups/servicesAndVolumesFixture.ts'
 import { describePlan } from './previewBackup.ts'
 import { findUnmountedShares } from '../inventory/findClusterData.ts'
 

@@ -1,16 +1,16 @@
 // Plans a backup without side effects. Lists the data to read, the unreadable data and the excluded data.
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { AppError, type AppErrorData } from '../../../../shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { AppError, type AppErrorData } from '#shared/errors.ts'
 import {
   includesType,
   isLeftOut,
   type ClusterData,
   type DataSource,
   type UnsupportedMount,
-} from '../../../../shared/storage/backup.ts'
-import { type Service, localData } from '../../../../shared/model/swarm/service.ts'
-import type { NodeReadStatus, Volume } from '../../../../shared/model/data/volume.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+} from '#shared/storage/backup.ts'
+import { type Service, localData } from '#shared/model/swarm/service.ts'
+import type { NodeReadStatus, Volume } from '#shared/model/data/volume.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import {
   findReaders,
@@ -29,10 +29,10 @@ import {
 import { dataIdOf, dataIdOfBackup } from '../inventory/backupIdentity.ts'
 import type { DataInstance, DataVolume } from '../inventory/hostPathData.ts'
 import { findOmittedPaths } from '../inventory/nestedPaths.ts'
-import { cleanSource, isHostPath } from '../../../../shared/storage/hostPaths.ts'
-import { isStopped } from '../../../../shared/model/swarm/stoppedService.ts'
-import { missingMountError } from '../../../core/state/health/missingMounts.ts'
-import { resolveNode } from '../../../../shared/swarm/nodeIdentity.ts'
+import { cleanSource, isHostPath } from '#shared/storage/hostPaths.ts'
+import { isStopped } from '#shared/model/swarm/stoppedService.ts'
+import { missingMountError } from '#core/state/health/missingMounts.ts'
+import { resolveNode } from '#shared/swarm/nodeIdentity.ts'
 import { matchLeftData } from '../inventory/leftData.ts'
 
 export type BackupAction = ActionOf<'backup.create'>

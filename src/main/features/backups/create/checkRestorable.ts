@@ -1,7 +1,7 @@
 // Warns if a share would refuse its own backup in a restore, because it squashes root and its files have several owners.
-import { AppError } from '../../../../shared/errors.ts'
-import { getPath, textOf } from '../../../../shared/util/json.ts'
-import { inspectContainer } from '../../../core/docker/api/containers.ts'
+import { AppError } from '#shared/errors.ts'
+import { getPath, textOf } from '#shared/util/json.ts'
+import { inspectContainer } from '#core/docker/api/containers.ts'
 import {
   assertKeepsOwner,
   detectSquash,

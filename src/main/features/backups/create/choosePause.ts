@@ -1,5 +1,5 @@
 // Decides whether the writers of a volume are paused during its copy, for both the preview and the backup.
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type { BackupAction, VolumeItem } from './backupPlan.ts'
 
 export interface Pause {

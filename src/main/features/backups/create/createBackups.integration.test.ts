@@ -7,11 +7,11 @@ import { buffer } from 'node:stream/consumers'
 import { zstdDecompressSync } from 'node:zlib'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { DockerApiError } from '../../../../demo/dockerApiError.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import { toolsWith, type AllTools } from '../../../../testing/actions/actionDepsFixture.ts'
-import { backupAt } from '../../../../testing/backups/backupFixture.ts'
-import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
+import { AppError } from '#shared/errors.ts'
+import { pause } from '#shared/util/pause.ts'
+import { toolsWith, type AllTools } from '#testing/actions/actionDepsFixture.ts'
+import { backupAt } from '#testing/backups/backupFixture.ts'
+import { FakeDataSwarm } from '#testing/backups/fakeDataSwarm.ts'
 import {
   fromTar,
   toTar,
@@ -19,12 +19,12 @@ import {
   type ExecOutput,
   type FakeNode,
   type Files,
-} from '../../../../testing/backups/fakeNode.ts'
-import { MemoryStorage, repositoryIn } from '../../../../testing/backups/memoryStorage.ts'
-import { NFS_OPTIONS } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
-import { bindOptions } from '../../../../shared/storage/hostPaths.ts'
-import * as shareMounts from '../../../core/state/health/shareMounts.ts'
-import * as hostPaths from '../../../core/hosts/inspectHostPaths.ts'
+} from '#testing/backups/fakeNode.ts'
+import { MemoryStorage, repositoryIn } from '#testing/backups/memoryStorage.ts'
+import { NFS_OPTIONS } from '#testing/backups/servicesAndVolumesFixture.ts'
+import { bindOptions } from '#shared/storage/hostPaths.ts'
+import * as shareMounts from '#core/state/health/shareMounts.ts'
+import * as hostPaths from '#core/hosts/inspectHostPaths.ts'
 import type { BackupData, ScopedBackups, StoredBackup } from '../backupTypes.ts'
 import * as fullBackups from '../sqlite/archiveWithSqlite.ts'
 import * as incrementalBackups from '../sqlite/snapshotWithSqlite.ts'

@@ -1,7 +1,7 @@
 // @module-tag linux
 import { expect, test } from 'vitest'
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { createSqliteVolume } from '../../../../testing/backups/sqliteFixture.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { createSqliteVolume } from '#testing/backups/sqliteFixture.ts'
 import { probeScript } from './deadShares.ts'
 
 test.each([

@@ -1,17 +1,13 @@
 // Fails the backup of data whose share does not respond. On a hard mount, a read would wait until the server returns.
-import { AppError } from '../../../../shared/errors.ts'
-import type { NodeVolume } from '../../../../shared/model/data/volume.ts'
-import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { execInContainer } from '../../../core/docker/containerExec.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import {
-  checkShareMounts,
-  SHARE_CHECK_TIMEOUT_MS,
-  type NodeShare,
-} from '../../../core/state/health/shareMounts.ts'
+import { AppError } from '#shared/errors.ts'
+import type { NodeVolume } from '#shared/model/data/volume.ts'
+import { isNetworkFileSystem } from '#shared/storage/classifyMount.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { execInContainer } from '#core/docker/containerExec.ts'
+import type { Host } from '#core/hosts/host.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { checkShareMounts, SHARE_CHECK_TIMEOUT_MS, type NodeShare } from '#core/state/health/shareMounts.ts'
 import { runScript, type VolumeShell } from '../../storage/index.ts'
 import type { TransferProgress } from '../transferProgress.ts'
 

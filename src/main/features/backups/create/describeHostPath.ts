@@ -1,9 +1,9 @@
-import type { BackupManifest } from '../../../../shared/storage/backup.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { findCoverage, toResolvedPath } from '../../../../shared/storage/pathCoverage.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
+import type { BackupManifest } from '#shared/storage/backup.ts'
+import { AppError } from '#shared/errors.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import { findCoverage, toResolvedPath } from '#shared/storage/pathCoverage.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
 
 /**
  * Returns the manifest's record of a host path, and the folders to hide from its backup. The record has the owner and

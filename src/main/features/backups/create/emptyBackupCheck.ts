@@ -1,7 +1,7 @@
 // Detects backups that contain no files, tables or keys. The size check alone would miss these if the data
 // set was small, because losing it barely changes the backup's size.
 import { zstdDecompressSync } from 'node:zlib'
-import type { DataKind } from '../../../../shared/storage/backup.ts'
+import type { DataKind } from '#shared/storage/backup.ts'
 import { BLOCK_BYTES, padded, readNumber, readText } from '../tarHeader.ts'
 
 /** A backup that is larger than this when uncompressed is assumed to contain data and is not inspected. */

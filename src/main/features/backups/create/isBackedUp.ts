@@ -1,7 +1,7 @@
 // Checks whether other backups, such as a manual one, have made up for a rule's failed run.
-import { isSound } from '../../../../shared/storage/backup.ts'
-import { isWithin } from '../../../../shared/storage/hostPaths.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import { isSound } from '#shared/storage/backup.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { planDefinition } from '../clusterDefinitions/captureDefinition.ts'

@@ -1,17 +1,17 @@
 // Measures a host path and its subfolders, so that the user can decide what a backup leaves out.
-import { AppError } from '../../../../shared/errors.ts'
-import type { HostPathSize } from '../../../../shared/storage/backupOverview.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { classifyMount, isSystemPath } from '../../../../shared/storage/classifyMount.ts'
-import { cleanPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
-import { runAsRootIfPossible } from '../../../core/hosts/runAsRootIfPossible.ts'
-import { Semaphore } from '../../../core/jobs/semaphore.ts'
+import { AppError } from '#shared/errors.ts'
+import type { HostPathSize } from '#shared/storage/backupOverview.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { classifyMount, isSystemPath } from '#shared/storage/classifyMount.ts'
+import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
+import { runAsRootIfPossible } from '#core/hosts/runAsRootIfPossible.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
 import { listBoundVolumes, listNodeContainers } from '../../storage/index.ts'
 import { listWrittenPaths } from '../inventory/containerData.ts'
-import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
+import { runWithTimeout } from '#shared/util/withTimeout.ts'
 
 const DU_TIMEOUT_SECONDS = 20
 const TIMEOUT_MS = 30_000

@@ -1,8 +1,8 @@
 // Finds a user who can read all files of a volume, and reads them as that user. Docker's archive always reads as
 // root, and silently skips a folder that it cannot open. On an NFS export with root_squash, root has no special rights.
-import { AppError } from '../../../../shared/errors.ts'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import type { CommandExit } from '../../../core/transfer/transfer.ts'
+import { AppError } from '#shared/errors.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import type { CommandExit } from '#core/transfer/transfer.ts'
 import { RESERVED_NAME_PATTERNS, runScript, type VolumeShell } from '../../storage/index.ts'
 import { fileChangedError, unreadableError } from '../readErrors.ts'
 

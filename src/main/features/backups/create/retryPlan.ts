@@ -1,8 +1,8 @@
 // Finds the work that is left when a rule retries a backup. Copying finished data again would interrupt its
 // services again, and push older backups out of the retention policy.
-import { AppError } from '../../../../shared/errors.ts'
-import { isSound } from '../../../../shared/storage/backup.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import { AppError } from '#shared/errors.ts'
+import { isSound } from '#shared/storage/backup.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
 import { checkReachability } from '../../nodes/index.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { StoredBackup } from '../backupTypes.ts'

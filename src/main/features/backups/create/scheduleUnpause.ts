@@ -1,7 +1,7 @@
 // Lets a node end a pause on its own, because this computer may fall asleep or lose its connection meanwhile.
-import { shellLine, shellQuote } from '../../../../shared/text/shellQuote.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { findNodeCli } from '../../../core/transfer/nodeCli.ts'
+import { shellLine, shellQuote } from '#shared/text/shellQuote.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { findNodeCli } from '#core/transfer/nodeCli.ts'
 
 /** Leaves Swarmdeck the time to end the pause first. */
 export const UNPAUSE_MARGIN_MS = 15_000

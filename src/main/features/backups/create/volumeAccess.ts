@@ -1,7 +1,7 @@
 // Gives a backup access to one volume on a node: mounts it, and pauses its writers.
 import { hostname } from 'node:os'
-import type { Host } from '../../../core/hosts/host.ts'
-import { cleanUpScratch, isScratch } from '../../../core/containers/scratchContainers.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { cleanUpScratch, isScratch } from '#core/containers/scratchContainers.ts'
 import { type GetManager, listVolumeContainers, type VolumeContainer } from '../../storage/index.ts'
 import type { DataInstance } from '../inventory/hostPathData.ts'
 import { fileChangedError } from '../readErrors.ts'

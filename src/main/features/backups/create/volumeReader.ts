@@ -1,22 +1,22 @@
 // Checks that a node can read all files of a volume, before a backup stops or pauses anything. The helper container
 // that does so also runs the backup's other scripts.
-import { AppError } from '../../../../shared/errors.ts'
-import { shareOf } from '../../../../shared/storage/shareLocation.ts'
-import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
-import { inspectImage } from '../../../core/docker/api/images.ts'
-import { orNull } from '../../../core/docker/notFound.ts'
-import { pullImage } from '../../../core/images/pullImage.ts'
-import { execStream } from '../../../core/docker/containerExec.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { findOfficialHelperImage, HELPER_IMAGE } from '../../../core/images/helperImage.ts'
-import { parseMountFailure } from '../../../core/state/health/mountFailure.ts'
-import { compressedExec, type NodeCompressor } from '../../../core/transfer/compressOnNode.ts'
+import { AppError } from '#shared/errors.ts'
+import { shareOf } from '#shared/storage/shareLocation.ts'
+import { waitAtMost } from '#shared/util/withTimeout.ts'
+import { inspectImage } from '#core/docker/api/images.ts'
+import { orNull } from '#core/docker/notFound.ts'
+import { pullImage } from '#core/images/pullImage.ts'
+import { execStream } from '#core/docker/containerExec.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { findOfficialHelperImage, HELPER_IMAGE } from '#core/images/helperImage.ts'
+import { parseMountFailure } from '#core/state/health/mountFailure.ts'
+import { compressedExec, type NodeCompressor } from '#core/transfer/compressOnNode.ts'
 import {
   cleanUpScratch,
   createScratchName,
   isScratch,
   removeScratch,
-} from '../../../core/containers/scratchContainers.ts'
+} from '#core/containers/scratchContainers.ts'
 import {
   isDenied,
   listVolumeContainers,

@@ -1,11 +1,11 @@
 // Gives a temporary server's data folder to the user that the server runs as. A new volume belongs to the image's
 // account, and the official entrypoints can correct that only as root.
-import { AppError } from '../../../../shared/errors.ts'
-import { controlContainer, readContainerLogs } from '../../../core/docker/api/containers.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { createTarStream, type TarEntry } from '../../../core/docker/tar.ts'
-import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
-import { startHelper } from '../../../core/containers/startHelper.ts'
+import { AppError } from '#shared/errors.ts'
+import { controlContainer, readContainerLogs } from '#core/docker/api/containers.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { createTarStream, type TarEntry } from '#core/docker/tar.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
+import { startHelper } from '#core/containers/startHelper.ts'
 import { putFiles } from '../writeFiles.ts'
 import type { InspectedServer } from './databaseContainer.ts'
 import type { DatabaseKind } from './databaseImages.ts'

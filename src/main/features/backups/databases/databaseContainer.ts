@@ -1,18 +1,18 @@
 // Inspects the actual settings of the database server in a container: port, password option and data files.
 import { z } from 'zod'
-import { optionValue, serverArgs, variableValue } from '../../../../shared/databases/databaseCommand.ts'
+import { optionValue, serverArgs, variableValue } from '#shared/databases/databaseCommand.ts'
 import {
   dataLayout,
   hasRedisConfigFile,
   findContainingMount,
   type DataLayout,
-} from '../../../../shared/databases/databaseStorage.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { portVariables } from '../../../core/containers/databaseLogin.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { execInContainer } from '../../../core/docker/containerExec.ts'
-import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
-import { inspectContainer } from '../../../core/docker/api/containers.ts'
+} from '#shared/databases/databaseStorage.ts'
+import { AppError } from '#shared/errors.ts'
+import { portVariables } from '#core/containers/databaseLogin.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { execInContainer } from '#core/docker/containerExec.ts'
+import { list, parseRecord, text } from '#core/docker/fieldSchemas.ts'
+import { inspectContainer } from '#core/docker/api/containers.ts'
 import { COPY_FILES_HINT, databaseError } from './databaseErrors.ts'
 import type { DatabaseKind } from './databaseImages.ts'
 import { REDIS_FILES_SCRIPT } from './databaseDumpScripts.ts'

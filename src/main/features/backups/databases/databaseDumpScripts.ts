@@ -2,8 +2,8 @@
 // They read the credentials from the environment variables of the official images, so Swarmdeck does not
 // need to know the credentials.
 import { randomBytes } from 'node:crypto'
-import { MINUTE_MS } from '../../../../shared/util/unitSizes.ts'
-import { buildScript } from '../../../core/containers/databaseLogin.ts'
+import { MINUTE_MS } from '#shared/util/unitSizes.ts'
+import { buildScript } from '#core/containers/databaseLogin.ts'
 import type { DatabaseKind } from './databaseImages.ts'
 
 export interface DatabaseTools {

@@ -1,7 +1,7 @@
 // Converts the output of database tools to a short error message. The output of a dump or load is never included, because
 // it may quote statements, rows and passwords. A message contains only fixed text, an error number, and
 // sometimes the name of a schema object or setting.
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 
 export interface ToolFailure {
   /** The exit code; null if it is unknown. */

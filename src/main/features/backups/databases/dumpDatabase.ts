@@ -1,9 +1,9 @@
 // Dumps a running database by executing its dump tool, such as `pg_dumpall`, inside the database container.
 import { randomBytes } from 'node:crypto'
-import { AppError } from '../../../../shared/errors.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { execInContainer, execStream, type ExecResult } from '../../../core/docker/containerExec.ts'
+import { AppError } from '#shared/errors.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { execInContainer, execStream, type ExecResult } from '#core/docker/containerExec.ts'
 import { inspectServer, type DatabaseContainer } from './databaseContainer.ts'
 import { COPY_FILES_HINT, databaseError, LOCK_HINT } from './databaseErrors.ts'
 import { databaseTools, TAIL_BYTES } from './databaseDumpScripts.ts'

@@ -2,12 +2,12 @@
 import { spawnSync } from 'node:child_process'
 import { extract } from 'tar-stream'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { FakeNode, type Exec, type ExecOutput } from '../../../../testing/backups/fakeNode.ts'
-import { fastForward } from '../../../../testing/fastForward.ts'
+import { AppError } from '#shared/errors.ts'
+import { FakeNode, type Exec, type ExecOutput } from '#testing/backups/fakeNode.ts'
+import { fastForward } from '#testing/fastForward.ts'
 import { chunksToStream } from '../chunksToStream.ts'
 import { databaseTools } from './databaseDumpScripts.ts'
-import { acceptsPassword, findRejectedUsers } from '../../../core/containers/databasePasswords.ts'
+import { acceptsPassword, findRejectedUsers } from '#core/containers/databasePasswords.ts'
 import { loadDatabase, type Dump, type NewServer } from './loadDatabase.ts'
 
 const { signal } = new AbortController()

@@ -9,14 +9,14 @@ import {
   runsServer,
   splitWords,
   variableValue,
-} from '../../../../shared/databases/databaseCommand.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { execInContainer, type ExecResult } from '../../../core/docker/containerExec.ts'
-import { parseRecord, text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
-import { createTarStream } from '../../../core/docker/tar.ts'
-import { inspectContainer, controlContainer, readContainerLogs } from '../../../core/docker/api/containers.ts'
-import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+} from '#shared/databases/databaseCommand.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { execInContainer, type ExecResult } from '#core/docker/containerExec.ts'
+import { parseRecord, text, numberOrZero } from '#core/docker/fieldSchemas.ts'
+import { createTarStream } from '#core/docker/tar.ts'
+import { inspectContainer, controlContainer, readContainerLogs } from '#core/docker/api/containers.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
 import { checkDataFiles, inspectServer } from './databaseContainer.ts'
 import { COPY_FILES_HINT, databaseError, loadError, startError, type ToolFailure } from './databaseErrors.ts'
 import type { DatabaseKind } from './databaseImages.ts'
@@ -24,7 +24,7 @@ import {
   appendPasswordChanges,
   setMongoPassword,
   type DatabaseCredentials,
-} from '../../../core/containers/databasePasswords.ts'
+} from '#core/containers/databasePasswords.ts'
 import { databaseTools } from './databaseDumpScripts.ts'
 import { setDataFolderOwner } from './dataFolderOwner.ts'
 import { readImageConfig } from './readImageConfig.ts'
@@ -32,9 +32,9 @@ import { isKnownOption, optionName } from './readServerConfig.ts'
 import { writePostgresSettings, type PostgresSettings } from './postgresSettings.ts'
 import { prepareDump } from './prepareDump.ts'
 import { putFiles } from '../writeFiles.ts'
-import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
-import { createHelper } from '../../../core/containers/startHelper.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { pollAttempts } from '#core/jobs/waitUntil.ts'
+import { createHelper } from '#core/containers/startHelper.ts'
+import { pause } from '#shared/util/pause.ts'
 import { chunksToStream } from '../chunksToStream.ts'
 
 export interface NewServer {

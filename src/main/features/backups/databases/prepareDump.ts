@@ -1,6 +1,6 @@
 // Reads the settings that a dump records in its first line. The temporary server needs them before it initializes
 // its data folder.
-import { variableValue } from '../../../../shared/databases/databaseCommand.ts'
+import { variableValue } from '#shared/databases/databaseCommand.ts'
 import { MYSQL_FIXED_SETTINGS } from './databaseDumpScripts.ts'
 import type { DatabaseKind } from './databaseImages.ts'
 import type { Dump } from './loadDatabase.ts'

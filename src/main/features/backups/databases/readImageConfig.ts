@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { inspectImage } from '../../../core/docker/api/images.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { isNotFound } from '../../../core/docker/notFound.ts'
-import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
-import { pullImage } from '../../../core/images/pullImage.ts'
+import { inspectImage } from '#core/docker/api/images.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { isNotFound } from '#core/docker/notFound.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
+import { pullImage } from '#core/images/pullImage.ts'
 
 const words = z.array(z.string()).nullish()
 const imageRecord = z.object({

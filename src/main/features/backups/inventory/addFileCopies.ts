@@ -1,8 +1,8 @@
 // Adds a paused copy of a database's files to a backup, if the service could not run on a restored dump. Only the
 // running server can tell. The dump is still made, because it can be restored into a new volume.
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { isLeftOut } from '../../../../shared/storage/backup.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { isLeftOut } from '#shared/storage/backup.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { BackupAction, BackupItem, BackupPlan } from '../create/backupPlan.ts'
 import { dataIdOf } from './backupIdentity.ts'

@@ -3,8 +3,8 @@
 //
 // Backups from earlier releases have neither ID. For those backups, the data ID is derived from the manifest,
 // and the swarm is matched by cluster name.
-import type { BackupManifest, ClusterData } from '../../../../shared/storage/backup.ts'
-import { shareOf } from '../../../../shared/storage/shareLocation.ts'
+import type { BackupManifest, ClusterData } from '#shared/storage/backup.ts'
+import { shareOf } from '#shared/storage/shareLocation.ts'
 
 export interface Swarm {
   /** Undefined if the connection has never reached a manager. */

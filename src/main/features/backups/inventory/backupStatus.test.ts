@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { ClusterData } from '../../../../shared/storage/backup.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ClusterData } from '#shared/storage/backup.ts'
 import { findBackupProblems, getBackupStatuses, isInUse, type BackupRule } from './backupStatus.ts'
 import type { StoredBackup } from '../backupTypes.ts'
-import { backupAt, LEGACY } from '../../../../testing/backups/backupFixture.ts'
-import { databaseLabel } from '../../../../shared/databases/databaseStateLabels.ts'
+import { backupAt, LEGACY } from '#testing/backups/backupFixture.ts'
+import { databaseLabel } from '#shared/databases/databaseStateLabels.ts'
 import { findData } from './findClusterData.ts'
-import { inventory, service, volume } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
-import { shareOf } from '../../../../shared/storage/shareLocation.ts'
-import { sampleService, sampleState } from '../../../../testing/state/samples.ts'
+import { inventory, service, volume } from '#testing/backups/servicesAndVolumesFixture.ts'
+import { shareOf } from '#shared/storage/shareLocation.ts'
+import { sampleService, sampleState } from '#testing/state/samples.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'], now: new Date('2026-12-23T12:00:00Z') }))
 afterEach(() => void vi.useRealTimers())

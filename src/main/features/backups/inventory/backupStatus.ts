@@ -7,18 +7,18 @@ import {
   matchesSource,
   type ClusterData,
   type DataSource,
-} from '../../../../shared/storage/backup.ts'
+} from '#shared/storage/backup.ts'
 import {
   isOldBackup,
   OLD_BACKUP_TEXT,
   type DataWithBackups,
   type BackupSummary,
-} from '../../../../shared/storage/backupOverview.ts'
-import { volumeNames } from '../../../../shared/model/swarm/service.ts'
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import { formatList, pluralize } from '../../../core/actions/previewText.ts'
-import { parseImage } from '../../../core/docker/imageReference.ts'
-import { clusterTime, type ClusterState } from '../../../core/state/clusterState.ts'
+} from '#shared/storage/backupOverview.ts'
+import { volumeNames } from '#shared/model/swarm/service.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { formatList, pluralize } from '#core/actions/previewText.ts'
+import { parseImage } from '#core/docker/imageReference.ts'
+import { clusterTime, type ClusterState } from '#core/state/clusterState.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import type { DataSnapshot, SwarmObjects } from './findClusterData.ts'
 import {
@@ -37,9 +37,9 @@ import {
   findSizeDrops,
 } from '../maintenance/retention.ts'
 import { findCurrentTest } from '../maintenance/testSchedule.ts'
-import { cleanSource } from '../../../../shared/storage/hostPaths.ts'
+import { cleanSource } from '#shared/storage/hostPaths.ts'
 import { matchLeftData } from './leftData.ts'
-import { isPinned } from '../../../../shared/swarm/dataPin.ts'
+import { isPinned } from '#shared/swarm/dataPin.ts'
 
 export interface BackupRule {
   readonly name: string

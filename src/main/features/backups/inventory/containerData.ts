@@ -1,11 +1,11 @@
 // Finds the host folders and databases of standalone containers. Their folders are kept apart from those of services,
 // so that a container never changes what a backup of services includes.
-import { backupLabel, databaseKindOf } from '../../../../shared/databases/databaseStorage.ts'
-import type { Volume } from '../../../../shared/model/data/volume.ts'
-import { isConfigFile, isSystemPath } from '../../../../shared/storage/classifyMount.ts'
-import { bindOptions, cleanPath, isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { findCoverage } from '../../../../shared/storage/pathCoverage.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { backupLabel, databaseKindOf } from '#shared/databases/databaseStorage.ts'
+import type { Volume } from '#shared/model/data/volume.ts'
+import { isConfigFile, isSystemPath } from '#shared/storage/classifyMount.ts'
+import { bindOptions, cleanPath, isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { findCoverage } from '#shared/storage/pathCoverage.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { isStandalone, type EngineContainer } from '../../storage/index.ts'
 import { servicesOf, shareAt, volumeData } from './findClusterData.ts'
 import { classifyVolumes, type DataInstance, type DataVolume, type HostPathsByNode } from './hostPathData.ts'

@@ -1,14 +1,8 @@
 import { expect, test } from 'vitest'
-import { clusterHealth } from '../../../core/state/health/health.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
-import {
-  requirementsOf,
-  byId,
-  nodeOf,
-  serviceOf,
-  taskOf,
-} from '../../../../testing/services/swarmFixtures.ts'
-import { backupAt } from '../../../../testing/backups/backupFixture.ts'
+import { clusterHealth } from '#core/state/health/health.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
+import { requirementsOf, byId, nodeOf, serviceOf, taskOf } from '#testing/services/swarmFixtures.ts'
+import { backupAt } from '#testing/backups/backupFixture.ts'
 import { computeCoverage, findDataNodes, findNewestBackups, withoutOutdated } from './coverage.ts'
 import { databaseStorage } from '../databases/databaseImages.ts'
 

@@ -1,21 +1,21 @@
 // Determines which services have a backup of their local volumes, and adds the result to the cluster state.
 // Health warnings and the predicted impact of a node failure are based on this result.
-import { isUsable } from '../../../../shared/storage/backup.ts'
-import { isOldBackup, type NewestBackup } from '../../../../shared/storage/backupOverview.ts'
-import type { ClusterState, ServiceBackups } from '../../../core/state/clusterState.ts'
-import type { Clusters } from '../../../core/state/clusters.ts'
-import type { Log } from '../../../core/deps.ts'
-import { startPeriodicJob } from '../../../core/jobs/periodicJob.ts'
+import { isUsable } from '#shared/storage/backup.ts'
+import { isOldBackup, type NewestBackup } from '#shared/storage/backupOverview.ts'
+import type { ClusterState, ServiceBackups } from '#core/state/clusterState.ts'
+import type { Clusters } from '#core/state/clusters.ts'
+import type { Log } from '#core/deps.ts'
+import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
 import type { BackupStore } from '../backupTypes.ts'
 import { backupLabel } from '../databases/databaseImages.ts'
 import type { DestinationStore } from '../storage/destinationStore.ts'
 import { belongsTo, dataIdOf, dataIdOfBackup, type Swarm } from './backupIdentity.ts'
-import { cleanSource, isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { isInBackup } from '../../../../shared/storage/pathCoverage.ts'
-import { localData } from '../../../../shared/model/swarm/service.ts'
-import type { Action, ActionOf } from '../../../../shared/actions/index.ts'
+import { cleanSource, isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { isInBackup } from '#shared/storage/pathCoverage.ts'
+import { localData } from '#shared/model/swarm/service.ts'
+import type { Action, ActionOf } from '#shared/actions/index.ts'
 import type { HostSummaries } from './hostSummaries.ts'
-import type { PathBackup } from '../../../core/state/health/dataFacts.ts'
+import type { PathBackup } from '#core/state/health/dataFacts.ts'
 
 /** Rules change and backups age without an event. */
 const REFRESH_INTERVAL_MS = 60_000

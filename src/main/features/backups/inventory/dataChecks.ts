@@ -1,13 +1,13 @@
 // Reports to the alerts whether the stored backups of each volume and database can be trusted.
-import { isDamaged } from '../../../../shared/storage/backup.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { isDamaged } from '#shared/storage/backup.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import type { WorkCheck } from '../../alerts/index.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { dataIdOfBackup } from './backupIdentity.ts'
 import { findBackupProblems, findDropAcrossNodes, isInUse, type BackupProblem } from './backupStatus.ts'
 import { matchLeftData } from './leftData.ts'
-import { needsPin } from '../../../../shared/swarm/dataPin.ts'
-import { localData } from '../../../../shared/model/swarm/service.ts'
+import { needsPin } from '#shared/swarm/dataPin.ts'
+import { localData } from '#shared/model/swarm/service.ts'
 
 const PROBLEM_TITLES: Readonly<Record<BackupProblem['state'], (name: string) => string>> = {
   damaged: (name) => `A backup of ${name} is damaged`,

@@ -1,14 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { taskOf } from '../../../../testing/services/swarmFixtures.ts'
-import {
-  inventory,
-  NFS_OPTIONS,
-  service,
-  volume,
-} from '../../../../testing/backups/servicesAndVolumesFixture.ts'
-import { isCache } from '../../../../shared/databases/isCache.ts'
+import { taskOf } from '#testing/services/swarmFixtures.ts'
+import { inventory, NFS_OPTIONS, service, volume } from '#testing/backups/servicesAndVolumesFixture.ts'
+import { isCache } from '#shared/databases/isCache.ts'
 import { findData, findUnsupported } from './findClusterData.ts'
-import { createScratchName } from '../../../core/containers/scratchContainers.ts'
+import { createScratchName } from '#core/containers/scratchContainers.ts'
 
 const postgres = { image: 'postgres:16.4@sha256:1' }
 const off = { labels: { 'swarmdeck.backup': 'false' } }

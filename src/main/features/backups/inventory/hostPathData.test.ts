@@ -1,16 +1,16 @@
 // Tests which host paths a backup plans to copy.
 import { describe, expect, it } from 'vitest'
-import { backUpData } from '../../../../shared/actions/backups.ts'
-import { getAffectedResources } from '../../../../shared/actions/index.ts'
-import { inventory, service, volume } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
-import { taskOf } from '../../../../testing/services/swarmFixtures.ts'
+import { backUpData } from '#shared/actions/backups.ts'
+import { getAffectedResources } from '#shared/actions/index.ts'
+import { inventory, service, volume } from '#testing/backups/servicesAndVolumesFixture.ts'
+import { taskOf } from '#testing/services/swarmFixtures.ts'
 import { dataIdOf } from './backupIdentity.ts'
 import { planBackup, type BackupPlan } from '../create/backupPlan.ts'
 import { findPathBackups } from './coverage.ts'
 import { findData } from './findClusterData.ts'
 import { getBackupStatuses } from './backupStatus.ts'
-import { backupAt } from '../../../../testing/backups/backupFixture.ts'
-import { noDataFacts } from '../../../core/state/health/dataFacts.ts'
+import { backupAt } from '#testing/backups/backupFixture.ts'
+import { noDataFacts } from '#core/state/health/dataFacts.ts'
 
 type Services = Parameters<typeof inventory>[0]
 type Conditions = Parameters<typeof inventory>[2]

@@ -1,17 +1,13 @@
 // Adds bind mounts to a cluster's volumes, as volumes whose name is the host path, and classifies all of them.
-import type { NodeVolume, Volume } from '../../../../shared/model/data/volume.ts'
-import {
-  classifyMount,
-  type HostPathInfo,
-  type MountClass,
-} from '../../../../shared/storage/classifyMount.ts'
-import { boundFolderOf, isHostPath, bindOptions } from '../../../../shared/storage/hostPaths.ts'
-import { toResolvedPath } from '../../../../shared/storage/pathCoverage.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { NodeVolume, Volume } from '#shared/model/data/volume.ts'
+import { classifyMount, type HostPathInfo, type MountClass } from '#shared/storage/classifyMount.ts'
+import { boundFolderOf, isHostPath, bindOptions } from '#shared/storage/hostPaths.ts'
+import { toResolvedPath } from '#shared/storage/pathCoverage.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { mayRunOn, withLiveCopies, type EngineContainer, type ServiceMounts } from '../../storage/index.ts'
 import { mergeNestedPaths } from './nestedPaths.ts'
-import { findMissingMount } from '../../../core/state/health/missingMounts.ts'
-import type { ClusterData } from '../../../../shared/storage/backup.ts'
+import { findMissingMount } from '#core/state/health/missingMounts.ts'
+import type { ClusterData } from '#shared/storage/backup.ts'
 
 type SwarmObjects = Pick<ClusterState, 'services' | 'tasks' | 'nodes' | 'dataFacts'>
 

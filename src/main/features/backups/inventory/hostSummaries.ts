@@ -2,10 +2,10 @@
 // correct from the start, before the host responds.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { backUpData } from '../../../../shared/actions/backups.ts'
-import { newestBackup } from '../../../../shared/storage/backupOverview.ts'
-import { stableStringify } from '../../../../shared/util/json.ts'
-import { storedDocument } from '../../../core/store/database.ts'
+import { backUpData } from '#shared/actions/backups.ts'
+import { newestBackup } from '#shared/storage/backupOverview.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import { storedDocument } from '#core/store/database.ts'
 
 const hostSummary = z.object({
   /** Null if the host has never reported its backups to this installation. */

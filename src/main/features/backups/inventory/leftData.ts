@@ -1,6 +1,6 @@
 // Relates a backup to a service that runs without its data.
-import { localData } from '../../../../shared/model/swarm/service.ts'
-import { isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { localData } from '#shared/model/swarm/service.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
 import type { NewBackup } from '../backupTypes.ts'
 import type { SwarmObjects } from './findClusterData.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
-import { backupAt } from '../../../../testing/backups/backupFixture.ts'
-import { manager, serviceOf } from '../../../../testing/services/swarmFixtures.ts'
-import { sampleState } from '../../../../testing/state/samples.ts'
+import { backupAt } from '#testing/backups/backupFixture.ts'
+import { manager, serviceOf } from '#testing/services/swarmFixtures.ts'
+import { sampleState } from '#testing/state/samples.ts'
 import { createMoveHistory } from './moveHistory.ts'
 
 const node = manager('node1')

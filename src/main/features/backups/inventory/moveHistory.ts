@@ -1,11 +1,11 @@
 // Records where moves and restores put a service's data, and adds the records to the cluster state. Health uses
 // them to tell current data from old data.
-import type { Clusters } from '../../../core/state/clusters.ts'
+import type { Clusters } from '#core/state/clusters.ts'
 import type { VolumeRelocation } from '../../storage/index.ts'
 import type { DestinationStore } from '../storage/destinationStore.ts'
 import type { RecordedMove } from './movedVolumes.ts'
 import type { RestorePlan } from '../restore/restorePlan.ts'
-import { nodeReference } from '../../../../shared/swarm/nodeIdentity.ts'
+import { nodeReference } from '#shared/swarm/nodeIdentity.ts'
 
 /** Another process on the same data folder may have recorded a move. */
 const RELOAD_AFTER_MS = 5_000

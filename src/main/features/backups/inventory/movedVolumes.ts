@@ -1,9 +1,9 @@
 // When a service's data moves to a new volume, its earlier backups are listed under the new volume. The
 // manifests at the backup destination are not modified.
 import { z } from 'zod'
-import type { BackupManifest } from '../../../../shared/storage/backup.ts'
+import type { BackupManifest } from '#shared/storage/backup.ts'
 import { dataIdOf, dataIdOfBackup, isLegacy } from './backupIdentity.ts'
-import { withLocation } from '../../../../shared/storage/shareLocation.ts'
+import { withLocation } from '#shared/storage/shareLocation.ts'
 
 const location = z.object({
   volume: z.string(),

@@ -2,10 +2,10 @@
 // A model of the node's file system takes the place of Docker and `tar`.
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../../demo/random.ts'
-import { isInBackup } from '../../../../shared/storage/pathCoverage.ts'
-import { inventory, service } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { taskOf } from '../../../../testing/services/swarmFixtures.ts'
+import { isInBackup } from '#shared/storage/pathCoverage.ts'
+import { inventory, service } from '#testing/backups/servicesAndVolumesFixture.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { taskOf } from '#testing/services/swarmFixtures.ts'
 import { planBackup } from '../create/backupPlan.ts'
 import { describeHostPath } from '../create/describeHostPath.ts'
 

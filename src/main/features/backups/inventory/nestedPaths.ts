@@ -1,8 +1,8 @@
 // Decides which mounts the backup of a host folder includes, and which paths inside the folder it omits.
-import { backupLabel } from '../../../../shared/databases/databaseStorage.ts'
-import type { Volume } from '../../../../shared/model/data/volume.ts'
-import { isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { findCoverage, type ResolvedPath } from '../../../../shared/storage/pathCoverage.ts'
+import { backupLabel } from '#shared/databases/databaseStorage.ts'
+import type { Volume } from '#shared/model/data/volume.ts'
+import { isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { findCoverage, type ResolvedPath } from '#shared/storage/pathCoverage.ts'
 import type { SwarmObjects } from './findClusterData.ts'
 import type { DataInstance, DataVolume } from './hostPathData.ts'
 

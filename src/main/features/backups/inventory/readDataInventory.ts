@@ -1,8 +1,8 @@
 // Reads the mounts of all services and the volumes of all nodes, for the Backups page and for a backup's plan.
 import { z } from 'zod'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
-import { collectFromServices, listRawServices } from '../../../core/state/read/rawServices.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { list, parseRecord, text } from '#core/docker/fieldSchemas.ts'
+import { collectFromServices, listRawServices } from '#core/state/read/rawServices.ts'
 import {
   groupByVolume,
   readVolumes,
@@ -24,11 +24,11 @@ import {
   type OtherMount,
 } from './findClusterData.ts'
 import type { BackupTools } from '../backupTools.ts'
-import { Semaphore } from '../../../core/jobs/semaphore.ts'
-import type { Volume } from '../../../../shared/model/data/volume.ts'
-import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
+import type { Volume } from '#shared/model/data/volume.ts'
+import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
 import { classifyVolumes, findHostPath, listBindMounts, type HostPathsByNode } from './hostPathData.ts'
-import { listHostPaths } from '../../../core/state/health/missingMounts.ts'
+import { listHostPaths } from '#core/state/health/missingMounts.ts'
 
 const mountRecord = z.object({ Type: text, Source: text, Target: text })
 const serviceRecord = z.object({

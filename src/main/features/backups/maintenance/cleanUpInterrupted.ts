@@ -1,13 +1,13 @@
 // Cleans up if Swarmdeck was killed during a backup or restore. Removes the temporary containers and staging
 // volumes, and unpauses any containers that were left paused. The cleanup runs as soon as the cluster is
 // connected.
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import type { Log } from '../../../core/deps.ts'
-import type { Clusters } from '../../../core/state/clusters.ts'
-import { cleanUpScratch } from '../../../core/containers/scratchContainers.ts'
-import { removeAbandonedReaders } from '../../../core/containers/readSecretValues.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { Log } from '#core/deps.ts'
+import type { Clusters } from '#core/state/clusters.ts'
+import { cleanUpScratch } from '#core/containers/scratchContainers.ts'
+import { removeAbandonedReaders } from '#core/containers/readSecretValues.ts'
 import { removeAbandonedStaging } from '../restore/restoreStaging.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 
 interface CleanupDeps {
   readonly clusters: Pick<Clusters, 'connection' | 'snapshot' | 'onChange'>

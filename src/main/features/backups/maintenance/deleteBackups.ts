@@ -1,7 +1,7 @@
 // Deletes backups and frees their space. Deleting an incremental backup frees nothing until restic prunes its
 // repository, so each repository is recorded until that has succeeded, even across restarts.
-import { AppError } from '../../../../shared/errors.ts'
-import { hasDamagedData } from '../../../../shared/storage/backup.ts'
+import { AppError } from '#shared/errors.ts'
+import { hasDamagedData } from '#shared/storage/backup.ts'
 import type { BackupStore, Deletion, Pruner, StoredBackup } from '../backupTypes.ts'
 import { dataPath } from '../manifests.ts'
 import { manifestFolderOf } from '../restic/repository.ts'

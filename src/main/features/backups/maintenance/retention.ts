@@ -7,8 +7,8 @@ import {
   type BackupManifest,
   type RestoreTest,
   type RetentionPolicy,
-} from '../../../../shared/storage/backup.ts'
-import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
+} from '#shared/storage/backup.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { isLegacy, seriesIdOf } from '../inventory/backupIdentity.ts'
 

@@ -1,11 +1,11 @@
 // After each new backup, runs a restore test if one is due, and then applies the retention policy. The test
 // comes first, so that older backups are kept if the new backup cannot be restored.
-import { AppError } from '../../../../shared/errors.ts'
-import { isDamaged } from '../../../../shared/storage/backup.ts'
-import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import { pluralize } from '../../../core/actions/previewText.ts'
-import type { StepProgress } from '../../../core/actions/steps.ts'
-import { toAppError } from '../../../core/docker/toAppError.ts'
+import { AppError } from '#shared/errors.ts'
+import { isDamaged } from '#shared/storage/backup.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import { pluralize } from '#core/actions/previewText.ts'
+import type { StepProgress } from '#core/actions/steps.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { isLowSpaceError } from './guardDiskSpace.ts'
 import { findSizeDrops } from './retention.ts'

@@ -1,7 +1,7 @@
 // Finds the test that the status “Restore tested” refers to, and decides when a rule must run the next test.
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { isSound, retentionPolicy, type RestoreTest } from '../../../../shared/storage/backup.ts'
-import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { isSound, retentionPolicy, type RestoreTest } from '#shared/storage/backup.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { findExpiredBackups } from './retention.ts'
 

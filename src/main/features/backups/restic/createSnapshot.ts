@@ -1,8 +1,8 @@
 // Stores files or a dump as a restic snapshot. The data goes from the node straight to the storage.
 import { z } from 'zod'
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { abortAfter, waitAtMost } from '../../../../shared/util/withTimeout.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { abortAfter, waitAtMost } from '#shared/util/withTimeout.ts'
 import type { SnapshotSources } from '../sqlite/snapshotWithSqlite.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { NewBackup } from '../backupTypes.ts'

@@ -1,10 +1,10 @@
 // restic leaves its lock behind if it is killed, and its own `unlock` keeps such a lock for 30 minutes. Removing
 // all locks would let a prune delete the data of a running backup, so each lock's owner is checked.
 import { z } from 'zod'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
-import { inspectContainer } from '../../../core/docker/api/containers.ts'
-import { isNotFound } from '../../../core/docker/notFound.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
+import { inspectContainer } from '#core/docker/api/containers.ts'
+import { isNotFound } from '#core/docker/notFound.ts'
 import type { Repository } from './repository.ts'
 import type { ResticContainer, ResticTools } from './resticContainer.ts'
 

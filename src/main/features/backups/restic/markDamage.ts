@@ -1,5 +1,5 @@
 // The backups in a repository share their data, and restic does not report which of them use a damaged file.
-import { hasDamagedData, type RestoreTest } from '../../../../shared/storage/backup.ts'
+import { hasDamagedData, type RestoreTest } from '#shared/storage/backup.ts'
 import type { BackupStore, StoredBackup } from '../backupTypes.ts'
 import { opensRepository } from './repository.ts'
 

@@ -1,6 +1,6 @@
 // Makes a repository ready for a backup, and frees its space after deletions.
-import { AppError } from '../../../../shared/errors.ts'
-import { Semaphore } from '../../../core/jobs/semaphore.ts'
+import { AppError } from '#shared/errors.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { findReachableNode } from '../findReachableNode.ts'
 import { removeDeadLocks } from './locks.ts'

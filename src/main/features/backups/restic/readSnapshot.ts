@@ -1,6 +1,6 @@
 // Reads an incremental backup on a node, straight from the storage.
 import { z } from 'zod'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
 import { RESERVED_NAME_PATTERNS } from '../../storage/index.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { BackupEntry, StoredBackup } from '../backupTypes.ts'

@@ -1,8 +1,8 @@
 // Names restic repositories and derives their passwords. Each volume and database has a repository of its own, so
 // that a lock or damage affects no other data.
 import { hash } from 'node:crypto'
-import type { BackupLocation } from '../../../../shared/model/data/backupDestination.ts'
-import { hasDamagedData, type BackupManifest, type DataKind } from '../../../../shared/storage/backup.ts'
+import type { BackupLocation } from '#shared/model/data/backupDestination.ts'
+import { hasDamagedData, type BackupManifest, type DataKind } from '#shared/storage/backup.ts'
 import { deriveKey } from '../encryption/scryptKeys.ts'
 import { REPOSITORIES_FOLDER, type BackupStorage } from '../storage/storage.ts'
 

@@ -1,5 +1,5 @@
 // Explains why restic failed. Its output names the user's files and the bucket, so messages never quote it.
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { describeFileFailure } from '../../storage/index.ts'
 import { unreadableError } from '../readErrors.ts'
 import { describeUsageCap } from '../storage/usageCap.ts'

@@ -1,9 +1,9 @@
 // Pipes a database's dump into restic on the same node. The dump is not compressed first, so that restic can find
 // its unchanged parts.
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import type { execStream } from '../../../core/docker/containerExec.ts'
-import { openTransfer, type TransferEnds } from '../../../core/transfer/transfer.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { pause } from '#shared/util/pause.ts'
+import type { execStream } from '#core/docker/containerExec.ts'
+import { openTransfer, type TransferEnds } from '#core/transfer/transfer.ts'
 import type { DatabaseContainer } from '../databases/databaseContainer.ts'
 import { TAIL_BYTES } from '../databases/databaseDumpScripts.ts'
 import { dumpDatabase } from '../databases/dumpDatabase.ts'

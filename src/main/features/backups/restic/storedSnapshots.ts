@@ -1,7 +1,7 @@
 // Lists and deletes snapshots without a node. A snapshot is one file, and restic's `forget` only deletes that file,
 // but does not report a refused deletion.
-import type { BackupManifest } from '../../../../shared/storage/backup.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import type { BackupManifest } from '#shared/storage/backup.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import type { BackupStorage, StoredFile } from '../storage/storage.ts'
 
 const PARALLEL_LISTINGS = 8

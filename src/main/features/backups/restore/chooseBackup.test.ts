@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { backupAt } from '../../../../testing/backups/backupFixture.ts'
+import { backupAt } from '#testing/backups/backupFixture.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { chooseBackup } from './chooseBackup.ts'
 

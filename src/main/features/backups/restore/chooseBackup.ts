@@ -1,9 +1,9 @@
 // Decides which backup a restore of a cluster, stack or lost node loads, if the expected backup is suspiciously
 // small.
-import { AppError } from '../../../../shared/errors.ts'
-import { isUsable } from '../../../../shared/storage/backup.ts'
-import type { DataRisk } from '../../../../shared/model/data/dataRisk.ts'
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+import { AppError } from '#shared/errors.ts'
+import { isUsable } from '#shared/storage/backup.ts'
+import type { DataRisk } from '#shared/model/data/dataRisk.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
 import { dataIdOfBackup, seriesIdOf } from '../inventory/backupIdentity.ts'
 import type { StoredBackup } from '../backupTypes.ts'

@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { byId, manager } from '../../../../testing/services/swarmFixtures.ts'
-import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { byId, manager } from '#testing/services/swarmFixtures.ts'
+import { FakeDataSwarm } from '#testing/backups/fakeDataSwarm.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
 import { assertOnlyRestore } from './concurrentRestores.ts'
 
 const [node, busy, unreachable] = [manager('node1'), manager('node2'), manager('node3')]

@@ -1,7 +1,7 @@
 // Refuses a restore in place while another restore or a move works on the same data.
-import { AppError } from '../../../../shared/errors.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { AppError } from '#shared/errors.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import { assertNotCopying, assertNotRestoring } from '../../storage/index.ts'
 import type { RestorePlan } from './restorePlan.ts'
 

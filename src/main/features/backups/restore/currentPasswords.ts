@@ -1,11 +1,11 @@
 // A dump contains the passwords from the time of the backup. Some restores replace them with the current ones.
-import { readDatabaseRecord } from '../../../../shared/databases/databaseStateLabels.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { decodeSecret, findAccounts } from '../../../core/containers/databaseAccounts.ts'
-import type { DatabaseCredentials } from '../../../core/containers/databasePasswords.ts'
-import { readSecretValues } from '../../../core/containers/readSecretValues.ts'
-import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'
+import { readDatabaseRecord } from '#shared/databases/databaseStateLabels.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { decodeSecret, findAccounts } from '#core/containers/databaseAccounts.ts'
+import type { DatabaseCredentials } from '#core/containers/databasePasswords.ts'
+import { readSecretValues } from '#core/containers/readSecretValues.ts'
+import { readService, type RawSpec } from '#core/state/read/rawService.ts'
 import type { RestorePlan } from './restorePlan.ts'
 
 /** Swarmdeck generated the password of a database that it added, so the user cannot set it again. */

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { pack } from 'tar-stream'
 import { expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { explainLoadError, summarizeArchive, type ArchiveSummary } from './loadBackup.ts'
 
 it('counts every file of an archive that arrives in one chunk, and picks files to verify', async () => {

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
-import { createFileEntry, createTarStream } from '../../../core/docker/tar.ts'
+import { createFileEntry, createTarStream } from '#core/docker/tar.ts'
 import { toPortableTar } from './portableTar.ts'
 
 test('copies a size of 8 GiB from the PAX header into the file’s header', async () => {

@@ -1,11 +1,11 @@
-import { listFolderVersions } from '../../../../shared/compose/folderVolumes.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import { withoutDigest } from '../../../../shared/text/strings.ts'
-import { consequence, formatList } from '../../../core/actions/previewText.ts'
-import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
+import { listFolderVersions } from '#shared/compose/folderVolumes.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { withoutDigest } from '#shared/text/strings.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import type { ActionContext, PreviewBody } from '#core/actions/defineAction.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
-import { readService } from '../../../core/state/read/rawService.ts'
+import { readService } from '#core/state/read/rawService.ts'
 import { movedSpec, withStackFiles, SHARE_BEFORE_PREFIX } from '../../storage/index.ts'
 import {
   toVolumeMove,

@@ -2,12 +2,12 @@
 // they run in containers of the user that owns the files.
 import { posix } from 'node:path'
 import { Readable } from 'node:stream'
-import { AppError } from '../../../../shared/errors.ts'
-import { isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { execInContainer } from '../../../core/docker/containerExec.ts'
-import { toAppError } from '../../../core/docker/toAppError.ts'
-import { batchChunks } from '../../../core/transfer/compression.ts'
-import { startHelper } from '../../../core/containers/startHelper.ts'
+import { AppError } from '#shared/errors.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import { execInContainer } from '#core/docker/containerExec.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import { batchChunks } from '#core/transfer/compression.ts'
+import { startHelper } from '#core/containers/startHelper.ts'
 import {
   assertKeepsOwner,
   describeFileFailure,

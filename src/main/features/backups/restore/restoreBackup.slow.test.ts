@@ -4,9 +4,9 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import type { ActionInput } from '../../../../shared/actions/index.ts'
-import { stackSource, type StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { connectTestApp } from '../../../../testing/lab/labApp.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { stackSource, type StackSource } from '#shared/model/swarm/stack.ts'
+import { connectTestApp } from '#testing/lab/labApp.ts'
 
 test('updates the stack file when services move to a restored volume', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))

@@ -1,8 +1,8 @@
 // The `backup.restore` action. It combines the volume restore with the steps that stop, move and check services.
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { runSteps, type Step } from '../../../core/actions/steps.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { runSteps, type Step } from '#core/actions/steps.ts'
 import { movedSpec, moveServiceStep, stopServiceStep, type PrepareFileSave } from '../../storage/index.ts'
 import { isStoppable } from '../create/backUpVolume.ts'
 import {

@@ -1,12 +1,12 @@
 // Finds what an in-place restore of a host path affects. Mounts can overlap, so other services may use a part of it.
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { classifyMount } from '../../../../shared/storage/classifyMount.ts'
-import { boundFolderOf, isHostPath, isWithin, bindOptions } from '../../../../shared/storage/hostPaths.ts'
-import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { classifyMount } from '#shared/storage/classifyMount.ts'
+import { boundFolderOf, isHostPath, isWithin, bindOptions } from '#shared/storage/hostPaths.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import {
   findOverlapping,
   groupByVolume,
@@ -21,8 +21,8 @@ import {
 } from '../../storage/index.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { listWrittenPaths } from '../inventory/containerData.ts'
-import { assertMounted } from '../../../core/state/health/missingMounts.ts'
-import { isScratch } from '../../../core/containers/scratchContainers.ts'
+import { assertMounted } from '#core/state/health/missingMounts.ts'
+import { isScratch } from '#core/containers/scratchContainers.ts'
 
 type Context = Pick<ActionContext, 'tools' | 'signal'> & {
   readonly state: ClusterState

@@ -1,8 +1,8 @@
 // Restores a backup into a new volume, an empty share or a host path as a single step of a larger operation.
-import { AppError } from '../../../../shared/errors.ts'
-import { abortAfter, withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import type { Outcome, StepProgress } from '../../../core/actions/steps.ts'
+import { AppError } from '#shared/errors.ts'
+import { abortAfter, withTimeout } from '#shared/util/withTimeout.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import type { Outcome, StepProgress } from '#core/actions/steps.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { VolumeRestore } from './volumeRestore.ts'
 import type { RestorePlan } from './restorePlan.ts'

@@ -1,8 +1,8 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { FakeNode } from '../../../../testing/backups/fakeNode.ts'
-import { fastForward } from '../../../../testing/fastForward.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { FakeNode } from '#testing/backups/fakeNode.ts'
+import { fastForward } from '#testing/fastForward.ts'
 import {
   createStaging,
   findInterruptedSwaps,
@@ -11,7 +11,7 @@ import {
   removeAbandonedStaging,
   stagingLabel,
 } from './restoreStaging.ts'
-import { scratchLabel, scratchLabels } from '../../../core/containers/scratchContainers.ts'
+import { scratchLabel, scratchLabels } from '#core/containers/scratchContainers.ts'
 
 it.each([
   [['.swarmdeck-before-1'], 'exited', ['containers', 'volumes']],

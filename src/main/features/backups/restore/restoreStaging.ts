@@ -3,17 +3,17 @@
 import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import { labelMap, list, parseRecord } from '../../../core/docker/fieldSchemas.ts'
-import { listVolumes } from '../../../core/docker/api/volumes.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import { AppError } from '#shared/errors.ts'
+import { labelMap, list, parseRecord } from '#core/docker/fieldSchemas.ts'
+import { listVolumes } from '#core/docker/api/volumes.ts'
+import type { Host } from '#core/hosts/host.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
 import {
   removeContainer,
   isAbandoned,
   scratchLabel,
   scratchLabels,
-} from '../../../core/containers/scratchContainers.ts'
+} from '#core/containers/scratchContainers.ts'
 import {
   createVolume,
   listVolumeContainers,
@@ -40,7 +40,7 @@ import {
   type PathToKeep,
   type ScriptJob,
 } from '../../storage/index.ts'
-import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
+import { isHostPath } from '#shared/storage/hostPaths.ts'
 
 /** The label of a staging volume. Its value is a `Staging` object as JSON. */
 export const stagingLabel = 'swarmdeck.restore-staging'

@@ -1,6 +1,6 @@
-import { AppError } from '../../../../shared/errors.ts'
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import { AppError } from '#shared/errors.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import {
   type StoppedService,
   SHARE_BEFORE_PREFIX,

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { nodeOf } from '../../../../testing/services/swarmFixtures.ts'
-import { bindOptions } from '../../../../shared/storage/hostPaths.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
+import { AppError } from '#shared/errors.ts'
+import { nodeOf } from '#testing/services/swarmFixtures.ts'
+import { bindOptions } from '#shared/storage/hostPaths.ts'
 import { groupByVolume } from '../../storage/mounts/serviceMounts.ts'
 import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
 

@@ -1,15 +1,15 @@
 // Finds the volume and node that a backup should be restored to.
-import { AppError } from '../../../../shared/errors.ts'
-import type { BackupManifest } from '../../../../shared/storage/backup.ts'
-import type { DatabaseStorage } from '../../../../shared/model/data/databaseStorage.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import { AppError } from '#shared/errors.ts'
+import type { BackupManifest } from '#shared/storage/backup.ts'
+import type { DatabaseStorage } from '#shared/model/data/databaseStorage.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import {
   getVolumeLocation,
   type VolumeInstance,
   type ServiceMounts,
   type VolumeUsage,
 } from '../../storage/index.ts'
-import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
+import { volumeKind } from '#shared/storage/shareOptions.ts'
 
 const MANUAL_MOUNT_HINT = 'Restore into a new volume without switching to it. Then manually mount that volume'
 

@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest'
-import { backupAt } from '../../../../testing/backups/backupFixture.ts'
-import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
-import { fastForward } from '../../../../testing/fastForward.ts'
-import { manager } from '../../../../testing/services/swarmFixtures.ts'
-import { runToEnd } from '../../../core/actions/steps.ts'
+import { backupAt } from '#testing/backups/backupFixture.ts'
+import { FakeDataSwarm } from '#testing/backups/fakeDataSwarm.ts'
+import { fastForward } from '#testing/fastForward.ts'
+import { manager } from '#testing/services/swarmFixtures.ts'
+import { runToEnd } from '#core/actions/steps.ts'
 import { createLoginSteps } from './verifyLogins.ts'
 
 const OUTPUTS = { accepted: {}, rejected: { stdout: 'rejected app\n' }, down: { code: 1 } }

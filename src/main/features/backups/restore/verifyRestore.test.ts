@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { backupAt } from '../../../../testing/backups/backupFixture.ts'
-import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
-import { FakeNode } from '../../../../testing/backups/fakeNode.ts'
-import { NFS_OPTIONS } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
-import { manager } from '../../../../testing/services/swarmFixtures.ts'
-import { fastForward } from '../../../../testing/fastForward.ts'
-import { runToEnd } from '../../../core/actions/steps.ts'
+import { backupAt } from '#testing/backups/backupFixture.ts'
+import { FakeDataSwarm } from '#testing/backups/fakeDataSwarm.ts'
+import { FakeNode } from '#testing/backups/fakeNode.ts'
+import { NFS_OPTIONS } from '#testing/backups/servicesAndVolumesFixture.ts'
+import { manager } from '#testing/services/swarmFixtures.ts'
+import { fastForward } from '#testing/fastForward.ts'
+import { runToEnd } from '#core/actions/steps.ts'
 import { findMountProblem, verifyRunningServer, verifyServicesStep, verifyVolume } from './verifyRestore.ts'
 
 const volume = (Name: string, Destination: string) => ({ Type: 'volume', Name, Destination })

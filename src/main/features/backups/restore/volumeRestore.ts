@@ -1,11 +1,11 @@
 // Restores a backup. The backup is loaded into a staging area and verified while the services keep running.
 // It then either becomes a new volume or replaces the current data. Replaced data is moved aside, not deleted.
 import { posix } from 'node:path'
-import { AppError } from '../../../../shared/errors.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import type { StepProgress, Outcome, Step } from '../../../core/actions/steps.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { Host } from '../../../core/hosts/host.ts'
+import { AppError } from '#shared/errors.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import type { StepProgress, Outcome, Step } from '#core/actions/steps.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { Host } from '#core/hosts/host.ts'
 import {
   createVolume,
   listVolumeContainers,
@@ -48,11 +48,11 @@ import { prepareAsOwner, verifyAsOwner, type OwnerJob } from './restoreAsOwner.t
 import { waitUntilUnused } from './waitUntilUnused.ts'
 import { verifyVolume } from './verifyRestore.ts'
 import type { BackupTools } from '../backupTools.ts'
-import { HELPER_IMAGE } from '../../../core/images/helperImage.ts'
-import { cleanUpScratch } from '../../../core/containers/scratchContainers.ts'
+import { HELPER_IMAGE } from '#core/images/helperImage.ts'
+import { cleanUpScratch } from '#core/containers/scratchContainers.ts'
 import { findScriptImage } from '../scriptImage.ts'
-import { isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 import { RestoreState } from './restoreState.ts'
 
 /** Replacing a local volume's data takes two renames. A network share needs one rename per top-level entry. */

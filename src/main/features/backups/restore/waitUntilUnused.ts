@@ -1,8 +1,8 @@
-import { AppError } from '../../../../shared/errors.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
-import { isScratch } from '../../../core/containers/scratchContainers.ts'
+import { AppError } from '#shared/errors.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
+import { isScratch } from '#core/containers/scratchContainers.ts'
 import { listVolumeContainers, type GetManager } from '../../storage/index.ts'
 import { hasStarted } from './restorePlan.ts'
 

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
-import { createSqliteVolume } from '../../../../testing/backups/sqliteFixture.ts'
+import { createSqliteVolume } from '#testing/backups/sqliteFixture.ts'
 import { archiveWithSqlite } from './archiveWithSqlite.ts'
 
 const { signal } = new AbortController()

@@ -1,7 +1,7 @@
 // Makes a full backup in which copies take the place of the SQLite databases. The copies are made on the node, so
 // the pause does not depend on the speed of the connection or the destination.
-import { AppError } from '../../../../shared/errors.ts'
-import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
+import { AppError } from '#shared/errors.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
 import { prestartScripts, type VolumeShell } from '../../storage/index.ts'
 import { filterTar, TAR_END } from './filterTar.ts'
 import { copyDatabases, filesOf, findDatabases, inspectDatabases, readFreeBytes } from './sqliteFiles.ts'

@@ -1,6 +1,6 @@
 // @module-tag linux
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { createSqliteVolume } from '../../../../testing/backups/sqliteFixture.ts'
+import { createSqliteVolume } from '#testing/backups/sqliteFixture.ts'
 import type { PreparedRead } from './sqliteGuard.ts'
 import { snapshotWithSqlite } from './snapshotWithSqlite.ts'
 

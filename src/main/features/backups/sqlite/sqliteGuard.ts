@@ -1,8 +1,8 @@
 // Keeps the SQLite databases of one backup consistent, and records the databases for which that is not possible.
 // A database and its log match only if neither changes while both are read, so their writers are paused.
-import { AppError } from '../../../../shared/errors.ts'
-import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
-import { formatList, pluralize } from '../../../core/actions/previewText.ts'
+import { AppError } from '#shared/errors.ts'
+import { runWithTimeout } from '#shared/util/withTimeout.ts'
+import { formatList, pluralize } from '#core/actions/previewText.ts'
 import { prestartScripts, type VolumeShell } from '../../storage/index.ts'
 import { findDatabases, inspectDatabases, type SqliteDatabase } from './sqliteFiles.ts'
 

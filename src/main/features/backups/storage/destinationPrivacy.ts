@@ -1,14 +1,14 @@
 // Hides a destination's bucket, access key id, SSH host and user from viewers and cluster-scoped tokens.
 // These users can read operations, alerts and the audit log, so errors are masked before they are recorded.
-import type { Caller } from '../../../../shared/contract/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { BackupDestination, BackupLocation } from '../../../../shared/model/data/backupDestination.ts'
-import type { DestinationState } from '../../../../shared/storage/backupOverview.ts'
-import { endpoint } from '../../../../shared/model/connection.ts'
-import { capitalize } from '../../../../shared/text/strings.ts'
-import { isTransientError } from '../../../core/jobs/retryPolicy.ts'
-import { hopsOf } from '../../../core/store/endpointSecrets.ts'
-import { StreamMonitor } from '../../../core/transfer/compression.ts'
+import type { Caller } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { BackupDestination, BackupLocation } from '#shared/model/data/backupDestination.ts'
+import type { DestinationState } from '#shared/storage/backupOverview.ts'
+import { endpoint } from '#shared/model/connection.ts'
+import { capitalize } from '#shared/text/strings.ts'
+import { isTransientError } from '#core/jobs/retryPolicy.ts'
+import { hopsOf } from '#core/store/endpointSecrets.ts'
+import { StreamMonitor } from '#core/transfer/compression.ts'
 import type { BackupStorage } from './storage.ts'
 
 const HIDDEN = 'hidden'

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
-import { openDatabase } from '../../../core/store/database.ts'
+import { openDatabase } from '#core/store/database.ts'
 import { createDestinationStore, type CachedBackup, type DestinationStore } from './destinationStore.ts'
 
 const backup = (path: string, version = '1'): CachedBackup => ({

@@ -2,15 +2,10 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
-import {
-  backupManifest,
-  fileProblem,
-  type BackupManifest,
-  type FileProblem,
-} from '../../../../shared/storage/backup.ts'
-import { backupDestination } from '../../../../shared/model/data/backupDestination.ts'
-import { destinationState } from '../../../../shared/storage/backupOverview.ts'
-import { storedDocument, withStoreErrors } from '../../../core/store/database.ts'
+import { backupManifest, fileProblem, type BackupManifest, type FileProblem } from '#shared/storage/backup.ts'
+import { backupDestination } from '#shared/model/data/backupDestination.ts'
+import { destinationState } from '#shared/storage/backupOverview.ts'
+import { storedDocument, withStoreErrors } from '#core/store/database.ts'
 import { redactTest } from '../manifests.ts'
 import { recordedMove, type RecordedMove } from '../inventory/movedVolumes.ts'
 

@@ -3,24 +3,24 @@ import { randomUUID } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { AppError, assertNever } from '../../../../shared/errors.ts'
+import { AppError, assertNever } from '#shared/errors.ts'
 import {
   INCREMENTAL_NEEDS_PASSPHRASE,
   type BackupDestination,
   type BackupLocation,
   type DestinationDraft,
-} from '../../../../shared/model/data/backupDestination.ts'
-import { isAvailable } from '../../../../shared/storage/backupOverview.ts'
-import type { Host, OpenHost } from '../../../core/hosts/host.ts'
-import { RecentRefusal } from '../../../core/hosts/recentRefusal.ts'
-import { expandPath } from '../../../core/platform/paths.ts'
+} from '#shared/model/data/backupDestination.ts'
+import { isAvailable } from '#shared/storage/backupOverview.ts'
+import type { Host, OpenHost } from '#core/hosts/host.ts'
+import { RecentRefusal } from '#core/hosts/recentRefusal.ts'
+import { expandPath } from '#core/platform/paths.ts'
 import {
   splitEndpoint,
   fillMissingSecrets,
   listSavedHops,
   type EndpointSecrets,
-} from '../../../core/store/endpointSecrets.ts'
-import { owners, type Secrets } from '../../../core/store/secrets.ts'
+} from '#core/store/endpointSecrets.ts'
+import { owners, type Secrets } from '#core/store/secrets.ts'
 import type { DestinationStore, StoredDestination } from './destinationStore.ts'
 import { canDecryptExistingBackups, isNewestIncremental } from '../manifests.ts'
 import { createFolderStorage } from './folderStorage.ts'

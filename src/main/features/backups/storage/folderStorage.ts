@@ -2,8 +2,8 @@
 import { stat as statWithCallback } from 'node:fs'
 import { mkdir, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises'
 import { dirname, join, sep } from 'node:path'
-import { AppError } from '../../../../shared/errors.ts'
-import { relativePosixPath } from '../../../core/platform/paths.ts'
+import { AppError } from '#shared/errors.ts'
+import { relativePosixPath } from '#core/platform/paths.ts'
 import {
   describeUnreadableFolder,
   SYSTEM_FOLDER_PREFIXES,

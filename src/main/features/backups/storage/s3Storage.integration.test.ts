@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
-import { backupLocation } from '../../../../shared/model/data/backupDestination.ts'
-import { s3Error, startFakeBucket } from '../../../../testing/backups/bucketFixture.ts'
+import { backupLocation } from '#shared/model/data/backupDestination.ts'
+import { s3Error, startFakeBucket } from '#testing/backups/bucketFixture.ts'
 import { choosePartBytes, createS3Storage } from './s3Storage.ts'
 
 const { signal } = new AbortController()

@@ -5,9 +5,9 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { BackupStorage } from './storage.ts'
-import { hasS3Server, startS3Server, type S3Server } from '../../../../testing/backups/s3Fixture.ts'
+import { hasS3Server, startS3Server, type S3Server } from '#testing/backups/s3Fixture.ts'
 import { createS3Storage } from './s3Storage.ts'
-import { needs } from '../../../../testing/platform/needs.ts'
+import { needs } from '#testing/platform/needs.ts'
 
 const { signal } = new AbortController()
 

@@ -2,14 +2,14 @@
 import { createHash } from 'node:crypto'
 import { S3mini, S3NetworkError, S3ServiceError } from 's3mini'
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import type { BackupLocation } from '../../../../shared/model/data/backupDestination.ts'
-import { MIB } from '../../../../shared/util/unitSizes.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import { AppError } from '#shared/errors.ts'
+import type { BackupLocation } from '#shared/model/data/backupDestination.ts'
+import { MIB } from '#shared/util/unitSizes.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import { REPOSITORIES_FOLDER, type BackupStorage, type StoredFile } from './storage.ts'
 import { describeUsageCap } from './usageCap.ts'
-import { retry } from '../../../core/jobs/waitUntil.ts'
+import { retry } from '#core/jobs/waitUntil.ts'
 
 type Bucket = Extract<BackupLocation, { kind: 's3' }>
 

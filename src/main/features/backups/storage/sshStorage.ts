@@ -1,9 +1,9 @@
 // Stores backups in a folder on an SSH host. Uses `cat` and `mv`, because not every sshd offers SFTP.
-import { AppError } from '../../../../shared/errors.ts'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import type { Host, Shell } from '../../../core/hosts/host.ts'
-import { StreamMonitor } from '../../../core/transfer/compression.ts'
+import { AppError } from '#shared/errors.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import type { Host, Shell } from '#core/hosts/host.ts'
+import { StreamMonitor } from '#core/transfer/compression.ts'
 import {
   describeUnreadableFolder,
   SYSTEM_FOLDER_PREFIXES,

@@ -1,9 +1,9 @@
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
-import { fakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
-import { rawNode } from '../../../../testing/engine/swarmObjects.ts'
-import { sampleState } from '../../../../testing/state/samples.ts'
-import { runToEnd } from '../../../core/actions/steps.ts'
-import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
+import { fakeSwarm } from '#testing/engine/fakeSwarm.ts'
+import { rawNode } from '#testing/engine/swarmObjects.ts'
+import { sampleState } from '#testing/state/samples.ts'
+import { runToEnd } from '#core/actions/steps.ts'
+import type { SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
 import { createRejoinCheck, waitForReadyNode } from './restartChecks.ts'
 
 afterEach(() => void vi.useRealTimers())

@@ -1,12 +1,12 @@
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
-import { fakeHost, type FakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { fakeRestartOutput } from '../../../../testing/cluster/dockerRestartFixture.ts'
-import { sampleState } from '../../../../testing/state/samples.ts'
-import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
+import { fakeHost, type FakeHost } from '#testing/docker/fakeHost.ts'
+import { fakeRestartOutput } from '#testing/cluster/dockerRestartFixture.ts'
+import { sampleState } from '#testing/state/samples.ts'
+import type { StepStatus } from '#core/actions/acceptedAction.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
 import { startEngine, startEnginePreview } from './startEngine.ts'
-import { fakeSwarm, type FakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { fakeSwarm, type FakeSwarm } from '#testing/engine/fakeSwarm.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -1,20 +1,16 @@
 // Restarts Docker on a node that responds but has dropped out of its swarm. The restart runs as a detached
 // job on the node, so it continues if the connection is lost. Standalone containers are restarted too.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { DockerRestartJob } from '../../../core/dockerRestart/dockerRestartJob.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { DockerRestartJob } from '#core/dockerRestart/dockerRestartJob.ts'
 import { changes } from '../raftState/stateChangeScripts.ts'
-import {
-  inspectRaftNode,
-  requireDockerService,
-  type RaftNodeInfo,
-} from '../../../core/dockerRestart/inspectNode.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { consequence } from '../../../core/actions/previewText.ts'
-import type { StepProgress, Outcome, Step } from '../../../core/actions/steps.ts'
+import { inspectRaftNode, requireDockerService, type RaftNodeInfo } from '#core/dockerRestart/inspectNode.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import type { StepProgress, Outcome, Step } from '#core/actions/steps.ts'
 import { previewStandaloneContainers } from './standaloneContainers.ts'
-import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
+import { readDockerRootDir } from '#core/docker/readDockerRootDir.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 
 /**
  * Throws if a restart would not help or the node's init system is unknown. A restart helps only if the node's

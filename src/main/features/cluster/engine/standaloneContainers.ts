@@ -1,13 +1,13 @@
 // Previews the effect of a Docker restart on standalone containers, which Swarm does not restart.
 import { z } from 'zod'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import { TASK_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { flag, labelMap, list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
-import { listContainers, inspectContainer } from '../../../core/docker/api/containers.ts'
-import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
-import { FILE_HELPER_LABEL } from '../../../core/containers/fileHelpers.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { TASK_ID_LABEL } from '#shared/util/dockerLabels.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { flag, labelMap, list, parseRecord, text } from '#core/docker/fieldSchemas.ts'
+import { listContainers, inspectContainer } from '#core/docker/api/containers.ts'
+import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
+import { FILE_HELPER_LABEL } from '#core/containers/fileHelpers.ts'
 
 const containerListSchema = list(z.object({ Id: text, Names: list(z.string()), Labels: labelMap }))
 const containerDetailsSchema = z.object({

@@ -1,26 +1,22 @@
 // Starts or restarts Docker on a node. This uses a direct connection to the node, so it needs no quorum.
-import { AppError } from '../../../../shared/errors.ts'
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import type { Host, Shell } from '../../../core/hosts/host.ts'
-import {
-  logCommand,
-  serviceCommand,
-  type EngineService,
-} from '../../../core/dockerRestart/dockerServiceCommands.ts'
-import { findEngine } from '../../../core/dockerRestart/inspectScript.ts'
-import { inspectRaftNode } from '../../../core/dockerRestart/inspectNode.ts'
-import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { createDamagedStateError, isRaftStateDamaged } from '../../../core/state/damagedRaftState.ts'
-import { isWaitingForQuorum } from '../../../core/state/records/clusterRecord.ts'
-import { consequence } from '../../../core/actions/previewText.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { runSteps, type StepsSummary, type Step } from '../../../core/actions/steps.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { Host, Shell } from '#core/hosts/host.ts'
+import { logCommand, serviceCommand, type EngineService } from '#core/dockerRestart/dockerServiceCommands.ts'
+import { findEngine } from '#core/dockerRestart/inspectScript.ts'
+import { inspectRaftNode } from '#core/dockerRestart/inspectNode.ts'
+import type { SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import { createDamagedStateError, isRaftStateDamaged } from '#core/state/damagedRaftState.ts'
+import { isWaitingForQuorum } from '#core/state/records/clusterRecord.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { runSteps, type StepsSummary, type Step } from '#core/actions/steps.ts'
 import { stopOnAbort, waitForMembership } from './restartChecks.ts'
 import { checkRestartable, createRestartStep, restartPreview, type StartStep } from './restartEngine.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 
 export type StartEngineAction = ActionOf<'swarm.startEngine'>
 

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest'
-import type { ActionInput } from '../../../../shared/actions/index.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
 import {
   keysWith,
   createTestSwarm,
@@ -7,14 +7,14 @@ import {
   run,
   texts,
   updates,
-} from '../../../../testing/cluster/swarmActionFixture.ts'
+} from '#testing/cluster/swarmActionFixture.ts'
 import {
   managerNode,
   nextUnlockKey,
   startingSpec,
   unlockKey,
   workerNode,
-} from '../../../../testing/engine/swarmObjects.ts'
+} from '#testing/engine/swarmObjects.ts'
 
 const saved = new Map<string, string>()
 let previousKeys: string[] = []

@@ -1,14 +1,14 @@
 // Turns autolock on or off and rotates the unlock key. The operation's result never contains the key.
 // Authorized users fetch the key with a separate request.
-import { AppError } from '../../../../shared/errors.ts'
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
 import { readUnlockKey } from './unlockKey.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import { isAvailableManager } from '../../nodes/index.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { changeSwarm, isAutolocked, readSwarm, keepSpec } from '../rawSwarm.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 

@@ -1,16 +1,16 @@
 // Previews for changing autolock and for rotating the unlock key, join tokens and root CA.
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { readCaRotation } from '../../../core/state/caRotation.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
-import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readCaRotation } from '#core/state/caRotation.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
+import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
 import {
   autolockOffError,
   unreachableManagers,
   describeOldKeyUsers,
   type AutolockAction,
 } from './autolockAction.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import { isAutolocked, readSwarm } from '../rawSwarm.ts'
 import type { RotateTokenAction } from './rotateTokenAction.ts'
 import type { ClusterTools } from '../clusterTools.ts'

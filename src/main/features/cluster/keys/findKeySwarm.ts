@@ -1,14 +1,14 @@
 // Decides which swarm's saved unlock key belongs to a server. A locked manager reports no swarm ID, and a new
 // or edited connection has none recorded.
 import { X509Certificate } from 'node:crypto'
-import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
-import { retryOnce } from '../../../core/docker/retryOnce.ts'
-import { readMembership, type SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { readCertificateFile } from '../../../core/nodeConnections/nodeCertificate.ts'
-import type { KnownNode } from '../../../core/nodeConnections/nodeConnections.ts'
+import { runWithTimeout } from '#shared/util/withTimeout.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readDockerRootDir } from '#core/docker/readDockerRootDir.ts'
+import { retryOnce } from '#core/docker/retryOnce.ts'
+import { readMembership, type SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { readCertificateFile } from '#core/nodeConnections/nodeCertificate.ts'
+import type { KnownNode } from '#core/nodeConnections/nodeConnections.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 
 export type KeySwarmTools = Pick<

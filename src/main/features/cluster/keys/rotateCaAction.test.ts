@@ -1,12 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import {
-  createTestSwarm,
-  preview,
-  run,
-  texts,
-  updates,
-} from '../../../../testing/cluster/swarmActionFixture.ts'
-import { managerNode, startingSpec } from '../../../../testing/engine/swarmObjects.ts'
+import { createTestSwarm, preview, run, texts, updates } from '#testing/cluster/swarmActionFixture.ts'
+import { managerNode, startingSpec } from '#testing/engine/swarmObjects.ts'
 
 describe('rotating the CA', () => {
   it.each([

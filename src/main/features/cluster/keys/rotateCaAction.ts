@@ -1,9 +1,9 @@
 // Rotates the swarm's root CA. The managers then renew every node certificate automatically.
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { readCaRotation } from '../../../core/state/caRotation.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readCaRotation } from '#core/state/caRotation.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import { changeSwarm } from '../rawSwarm.ts'
 
 export type RotateCaAction = ActionOf<'swarm.rotateCa'>

@@ -1,8 +1,8 @@
 // Rotates a join token. The result does not contain the new token, which is requested separately.
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import { changeSwarm, keepSpec } from '../rawSwarm.ts'
 
 export type RotateTokenAction = ActionOf<'swarm.rotateToken'>

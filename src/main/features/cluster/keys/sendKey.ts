@@ -1,14 +1,14 @@
 // Sends an unlock key to a manager. Docker responds to the request only once the swarm has a leader, which
 // may require unlocking other managers first. Swarmdeck therefore polls the node's state while the request is
 // pending.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { toSwarmError } from '../../../core/docker/swarmError.ts'
-import { getDockerMessage } from '../../../core/docker/toAppError.ts'
-import { unlockManager } from '../../../core/docker/api/system.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import { toSwarmError } from '#core/docker/swarmError.ts'
+import { getDockerMessage } from '#core/docker/toAppError.ts'
+import { unlockManager } from '#core/docker/api/system.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 
 const POLL_INTERVAL_MS = 300
 const POLL_TIMEOUT_MS = 3000

@@ -1,11 +1,11 @@
 // Reads, saves and deletes a swarm's unlock key.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import type { UnlockKeys } from '../raftBackups/unlockKeyStore.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
-import { inspectUnlockKey } from '../../../core/docker/api/system.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import { parseRecord, text } from '#core/docker/fieldSchemas.ts'
+import { inspectUnlockKey } from '#core/docker/api/system.ts'
 
 const unlockKeyRecord = z.object({ UnlockKey: text })
 

@@ -1,9 +1,9 @@
 // Waits until a manager's TLS key is encrypted on disk again. With autolock enabled, the key is briefly
 // unencrypted while a new cluster starts.
-import type { Shell } from '../../../core/hosts/host.ts'
-import { inspectRaftNode } from '../../../core/dockerRestart/inspectNode.ts'
-import type { StepProgress } from '../../../core/actions/steps.ts'
-import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
+import type { Shell } from '#core/hosts/host.ts'
+import { inspectRaftNode } from '#core/dockerRestart/inspectNode.ts'
+import type { StepProgress } from '#core/actions/steps.ts'
+import { pollAttempts } from '#core/jobs/waitUntil.ts'
 
 const TIMEOUT_MS = 20_000
 const POLL_INTERVAL_MS = 1000

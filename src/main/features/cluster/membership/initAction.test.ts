@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { createTestSwarm, preview, run, texts } from '../../../../testing/cluster/swarmActionFixture.ts'
+import { createTestSwarm, preview, run, texts } from '#testing/cluster/swarmActionFixture.ts'
 
 const leaderless = {
   Name: 'node1',

@@ -1,9 +1,9 @@
 // Creates a swarm with the connected node as its first manager.
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { initSwarm, readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { initSwarm, readMembership } from '#core/docker/membership/swarmMembership.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import { alreadyInSwarmError } from './joinAction.ts'
 
 export type InitAction = ActionOf<'swarm.init'>

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import type { ActionInput } from '../../../../shared/actions/index.ts'
-import { follow, createTestSwarm, preview, run } from '../../../../testing/cluster/swarmActionFixture.ts'
-import { tokens } from '../../../../testing/engine/swarmObjects.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { follow, createTestSwarm, preview, run } from '#testing/cluster/swarmActionFixture.ts'
+import { tokens } from '#testing/engine/swarmObjects.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

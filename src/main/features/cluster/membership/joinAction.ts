@@ -1,22 +1,22 @@
 // Joins the connected node to a swarm. Docker may respond to the request while it is still trying to join, so
 // Swarmdeck polls for the result. A failed attempt is rolled back, so that the node is not left partially
 // joined.
-import { AppError } from '../../../../shared/errors.ts'
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import {
   requestJoin,
   leaveSwarm,
   createJoinTimeoutError,
   readMembership,
   type SwarmMembership,
-} from '../../../core/docker/membership/swarmMembership.ts'
-import { toJoinError } from '../../../core/docker/membership/membershipError.ts'
-import type { AcceptedAction, StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { assertNotRedacted, withoutSecrets } from '../../../core/docker/redactSecrets.ts'
-import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
+} from '#core/docker/membership/swarmMembership.ts'
+import { toJoinError } from '#core/docker/membership/membershipError.ts'
+import type { AcceptedAction, StepStatus, StepTools } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { assertNotRedacted, withoutSecrets } from '#core/docker/redactSecrets.ts'
+import { pollAttempts } from '#core/jobs/waitUntil.ts'
 
 export type JoinAction = ActionOf<'swarm.join'>
 

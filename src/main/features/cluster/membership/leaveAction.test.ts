@@ -1,17 +1,11 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
-import type { ActionInput } from '../../../../shared/actions/index.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { sampleService, sampleState } from '../../../../testing/state/samples.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import {
-  keysWith,
-  createTestSwarm,
-  preview,
-  run,
-  texts,
-} from '../../../../testing/cluster/swarmActionFixture.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { managerNode, workerNode } from '../../../../testing/engine/swarmObjects.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { sampleService, sampleState } from '#testing/state/samples.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import { keysWith, createTestSwarm, preview, run, texts } from '#testing/cluster/swarmActionFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { managerNode, workerNode } from '#testing/engine/swarmObjects.ts'
 
 function trackRetiredKeys() {
   const forgotten: string[] = []

@@ -1,20 +1,16 @@
 // Makes the connected node leave its swarm. Managers require `force`, because leaving can break quorum or delete the swarm.
-import { majority } from '../../../../shared/swarm/majority.ts'
-import { AppError, assertNever } from '../../../../shared/errors.ts'
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import {
-  leaveSwarm,
-  readMembership,
-  type SwarmMembership,
-} from '../../../core/docker/membership/swarmMembership.ts'
-import { isRaftStateDamaged } from '../../../core/state/damagedRaftState.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
+import { majority } from '#shared/swarm/majority.ts'
+import { AppError, assertNever } from '#shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { leaveSwarm, readMembership, type SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import { isRaftStateDamaged } from '#core/state/damagedRaftState.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import { isAvailableManager, acceptQuorumRisk, forcible } from '../../nodes/index.ts'
 import type { ClusterTools } from '../clusterTools.ts'
-import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
+import { runWithTimeout } from '#shared/util/withTimeout.ts'
 
 /** Leaving normally takes a second or two. */
 const LEAVE_TIMEOUT_MS = 25_000

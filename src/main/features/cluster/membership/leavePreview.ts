@@ -1,14 +1,14 @@
 // Previews what happens to a node's tasks, the quorum and the swarm when the node leaves the swarm.
-import { assertNever } from '../../../../shared/errors.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import { TASK_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { readMembership, type SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { listContainers } from '../../../core/docker/api/containers.ts'
-import { listRawObjects } from '../../../core/docker/api/objects.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
+import { assertNever } from '#shared/errors.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { TASK_ID_LABEL } from '#shared/util/dockerLabels.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { readMembership, type SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import { listContainers } from '#core/docker/api/containers.ts'
+import { listRawObjects } from '#core/docker/api/objects.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
 import { liveTasks } from '../../services/index.ts'
 import {
   assertSafeToLeave,
@@ -19,7 +19,7 @@ import {
   type LeaveAction,
   type LeaveImpact,
 } from './leaveAction.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 
 /**
  * Throws the same errors as leaving the swarm. The preview has less detail if the nodes cannot be listed: on a

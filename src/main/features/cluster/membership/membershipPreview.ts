@@ -1,17 +1,17 @@
 // Previews for creating and joining a swarm.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { flag, parseRecord, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
-import { consequence, pluralize } from '../../../core/actions/previewText.ts'
-import { withPort } from '../../../core/docker/membership/savedSwarmAddresses.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import { flag, parseRecord, numberOrZero } from '#core/docker/fieldSchemas.ts'
+import { consequence, pluralize } from '#core/actions/previewText.ts'
+import { withPort } from '#core/docker/membership/savedSwarmAddresses.ts'
 import type { InitAction } from './initAction.ts'
 import { alreadyInSwarmError, type JoinAction } from './joinAction.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
-import { assertNotRedacted } from '../../../core/docker/redactSecrets.ts'
-import { readInfo } from '../../../core/docker/api/system.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
+import { assertNotRedacted } from '#core/docker/redactSecrets.ts'
+import { readInfo } from '#core/docker/api/system.ts'
 
 const machineRecord = z.object({ LiveRestoreEnabled: flag, ContainersRunning: numberOrZero })
 

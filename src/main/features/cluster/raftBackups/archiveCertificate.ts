@@ -1,7 +1,7 @@
 // Reads the node certificate from a Raft backup, so that its expiry can be checked.
 import { pipeline } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
-import { tarEntries } from '../../../core/docker/tarEntries.ts'
+import { tarEntries } from '#core/docker/tarEntries.ts'
 
 const CERTIFICATE_PATH = 'swarm/certificates/swarm-node.crt'
 

@@ -1,13 +1,13 @@
 // A backup must not stop a manager while another manager is down for any reason.
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { fakeHost, type FakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { sampleState } from '../../../../testing/state/samples.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeHost, type FakeHost } from '#testing/docker/fakeHost.ts'
+import { sampleState } from '#testing/state/samples.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
 import { clusterActions } from '../actions.ts'
-import { fakeSwarm, type FakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
-import { managerNode } from '../../../../testing/engine/swarmObjects.ts'
+import { fakeSwarm, type FakeSwarm } from '#testing/engine/fakeSwarm.ts'
+import { managerNode } from '#testing/engine/swarmObjects.ts'
 
 const signal = new AbortController().signal
 const machine = 'service systemd\nunit docker.service\nstate 100\n'

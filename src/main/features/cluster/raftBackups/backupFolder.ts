@@ -2,9 +2,9 @@
 import { randomBytes } from 'node:crypto'
 import { readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { AppError } from '../../../../shared/errors.ts'
-import { backup, type Backup } from '../../../../shared/model/swarm/swarm.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { AppError } from '#shared/errors.ts'
+import { backup, type Backup } from '#shared/model/swarm/swarm.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 
 /** The manifest omits the archive's path, so that the backups folder can be moved. */
 export const manifest = backup.omit({ path: true })

@@ -1,9 +1,9 @@
 // Lists, downloads and deletes Raft backups. Downloads and deletions are recorded in the audit log.
-import type { Caller, Handlers } from '../../../../shared/contract/index.ts'
-import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
+import type { Caller, Handlers } from '#shared/contract/index.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
 import type { Backups } from './raftBackupStore.ts'
-import type { Clusters } from '../../../core/state/clusters.ts'
-import type { AuditLog } from '../../../core/store/auditLog.ts'
+import type { Clusters } from '#core/state/clusters.ts'
+import type { AuditLog } from '#core/store/auditLog.ts'
 import type { BackupKeys, UnlockKeys } from './unlockKeyStore.ts'
 
 export interface BackupHandlerDeps {

@@ -1,6 +1,6 @@
 // Allows only one Raft backup per swarm at a time, even across connections. Each backup stops a manager, and
 // stopping two managers could break quorum.
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 
 /** The name of the manager being backed up, by swarm ID. */
 const inProgress = new Map<string, string>()

@@ -1,6 +1,6 @@
 // Checks whether the swarm keeps quorum while Docker is stopped on one manager.
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { isAvailableManager, quorumOf } from '../../nodes/index.ts'
 
 export interface RemainingQuorum {

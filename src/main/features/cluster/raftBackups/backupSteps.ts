@@ -1,16 +1,16 @@
 // The steps of a Raft backup. Docker is stopped as briefly as possible and is always restarted.
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import type { StepsSummary, StepProgress, Outcome, Step } from '../../../core/actions/steps.ts'
-import type { Shell } from '../../../core/hosts/host.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
-import { hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { StepsSummary, StepProgress, Outcome, Step } from '#core/actions/steps.ts'
+import type { Shell } from '#core/hosts/host.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
+import { hostOf } from '#core/docker/membership/savedSwarmAddresses.ts'
 import { isAvailableManager } from '../../nodes/index.ts'
 import { assertCanBackUp, quorumWithout, type RemainingQuorum } from './backupQuorumCheck.ts'
 import {
@@ -22,13 +22,9 @@ import {
   waitForReadyNode,
 } from '../engine/restartChecks.ts'
 import { createOverlayRepair } from '../restore/overlayRepair.ts'
-import { RECONNECT_TIMEOUT_MS, DockerRestartJob } from '../../../core/dockerRestart/dockerRestartJob.ts'
-import type { EngineService } from '../../../core/dockerRestart/dockerServiceCommands.ts'
-import {
-  assertFreeSpace,
-  requireDockerService,
-  type RaftNodeInfo,
-} from '../../../core/dockerRestart/inspectNode.ts'
+import { RECONNECT_TIMEOUT_MS, DockerRestartJob } from '#core/dockerRestart/dockerRestartJob.ts'
+import type { EngineService } from '#core/dockerRestart/dockerServiceCommands.ts'
+import { assertFreeSpace, requireDockerService, type RaftNodeInfo } from '#core/dockerRestart/inspectNode.ts'
 import { changes } from '../raftState/stateChangeScripts.ts'
 import { downloadArchive, reportProgress } from '../raftState/archiveTransfer.ts'
 import type { ClusterTools } from '../clusterTools.ts'

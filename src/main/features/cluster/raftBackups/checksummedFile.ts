@@ -1,7 +1,7 @@
 // Writes and reads private files in chunks, with a SHA-256 checksum.
 import { createHash } from 'node:crypto'
 import { open, type FileHandle } from 'node:fs/promises'
-import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
 
 export type Checksum = Pick<Backup, 'bytes' | 'sha256'>
 type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>

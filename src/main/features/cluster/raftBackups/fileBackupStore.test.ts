@@ -3,8 +3,8 @@ import { appendFile, mkdir, mkdtemp, readdir, rm, utimes, writeFile } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
-import { expectMode } from '../../../../testing/platform/platformFixture.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
+import { expectMode } from '#testing/platform/platformFixture.ts'
 import type { Backups } from './raftBackupStore.ts'
 import { createFileBackups } from './fileBackupStore.ts'
 

@@ -1,8 +1,8 @@
 // Stores Raft backups as files, which are written atomically. The backups contain the swarm's private keys, so
 // only the current OS account can read them.
 import { chmod, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises'
-import { AppError } from '../../../../shared/errors.ts'
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import { AppError } from '#shared/errors.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
 import { createImporter } from './importBackups.ts'
 import {
   archiveSuffix,

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
 import { findRunningSwarm } from './findBackupSourceSwarm.ts'
-import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../../../../testing/engine/fakeSwarm.ts'
+import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '#testing/engine/fakeSwarm.ts'
 
 const { signal } = new AbortController()
 let target: FakeSwarm

@@ -1,12 +1,12 @@
 // Checks whether the swarm that a backup came from is still running. If it is, the backup can be restored on
 // a spare server as a test restore, but not on one of that swarm's managers. Restoring on a manager would
 // break the swarm, because the other managers would keep contacting that node.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
-import { readMembership, type SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { hostOf } from '#core/docker/membership/savedSwarmAddresses.ts'
+import { readMembership, type SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
 import { isActiveManager } from '../engine/restartChecks.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 

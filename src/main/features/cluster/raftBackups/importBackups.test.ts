@@ -4,9 +4,9 @@ import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, stat, utimes, writeFil
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { createNodeConnectionTable } from '../../../core/nodeConnections/nodeConnectionTable.ts'
-import { sessionSecrets } from '../../../core/store/keychain.ts'
-import { openStore } from '../../../core/store/store.ts'
+import { createNodeConnectionTable } from '#core/nodeConnections/nodeConnectionTable.ts'
+import { sessionSecrets } from '#core/store/keychain.ts'
+import { openStore } from '#core/store/store.ts'
 import type { Backups } from './raftBackupStore.ts'
 import { createFileBackups } from './fileBackupStore.ts'
 

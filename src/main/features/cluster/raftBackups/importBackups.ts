@@ -4,9 +4,9 @@ import { chmod, open, rename, stat } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
 import { z } from 'zod'
-import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
-import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
-import { hostOf, parseSavedAddresses } from '../../../core/docker/membership/savedSwarmAddresses.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
+import { tryParseJson } from '#core/platform/tryParseJson.ts'
+import { hostOf, parseSavedAddresses } from '#core/docker/membership/savedSwarmAddresses.ts'
 import { isKeyEncrypted } from '../raftState/decryptNodeKey.ts'
 import {
   archiveSuffix,
@@ -21,7 +21,7 @@ import {
   type Manifest,
 } from './backupFolder.ts'
 import { readChunks, computeChecksum, writePrivateFile } from './checksummedFile.ts'
-import { tarEntries } from '../../../core/docker/tarEntries.ts'
+import { tarEntries } from '#core/docker/tarEntries.ts'
 
 const neverAborted = new AbortController().signal
 

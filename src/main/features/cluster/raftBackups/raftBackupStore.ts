@@ -1,5 +1,5 @@
 // The store for Raft backups, which live in `backups/` in the data folder.
-import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
 
 /** Methods throw AppError `backup.notFound`, `backup.damaged` on a checksum mismatch, or `store.failed`. */
 export interface Backups {

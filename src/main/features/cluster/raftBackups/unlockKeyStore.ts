@@ -1,9 +1,9 @@
 // Stores unlock keys. With autolock, restoring a backup requires the key that was current when the backup
 // was made. A copy of that key is therefore stored for each backup. The copy remains even if the key is
 // rotated, autolock is turned off or the swarm is deleted.
-import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
-import type { Log } from '../../../core/deps.ts'
-import { owners, type Secrets } from '../../../core/store/secrets.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
+import type { Log } from '#core/deps.ts'
+import { owners, type Secrets } from '#core/store/secrets.ts'
 import type { Backups } from './raftBackupStore.ts'
 
 /** Keys that the user chose to save. They are encrypted like passwords. */

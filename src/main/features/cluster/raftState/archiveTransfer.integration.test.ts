@@ -4,10 +4,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { StepProgress } from '../../../core/actions/steps.ts'
-import { createFlakyShell, type FlakyShell } from '../../../../testing/cluster/shellFixture.ts'
+import type { StepProgress } from '#core/actions/steps.ts'
+import { createFlakyShell, type FlakyShell } from '#testing/cluster/shellFixture.ts'
 import { downloadArchive, uploadArchive } from './archiveTransfer.ts'
-import { createWorkDir, type WorkDir } from '../../../core/dockerRestart/workDir.ts'
+import { createWorkDir, type WorkDir } from '#core/dockerRestart/workDir.ts'
 
 const { signal } = new AbortController()
 const content = randomBytes(18 * 1024 * 1024 + 12345)

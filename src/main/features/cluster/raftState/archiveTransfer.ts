@@ -1,13 +1,13 @@
 // Uploads and downloads archives with checksum verification, and recovers from lost connections.
 import { createHash } from 'node:crypto'
-import { AppError } from '../../../../shared/errors.ts'
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import type { StepProgress } from '../../../core/actions/steps.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { retryTransient } from '../../../core/dockerRestart/retryTransient.ts'
-import type { WorkDir } from '../../../core/dockerRestart/workDir.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import { isRebootError } from '../../../core/jobs/retryPolicy.ts'
+import { AppError } from '#shared/errors.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import type { StepProgress } from '#core/actions/steps.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { retryTransient } from '#core/dockerRestart/retryTransient.ts'
+import type { WorkDir } from '#core/dockerRestart/workDir.ts'
+import { pause } from '#shared/util/pause.ts'
+import { isRebootError } from '#core/jobs/retryPolicy.ts'
 
 const BLOCK_BYTES = 1024 * 1024
 /** The number of blocks that each `dd` command downloads. */

@@ -4,7 +4,7 @@
 // stopped.
 import { createPrivateKey, type KeyObject } from 'node:crypto'
 import nacl from 'tweetnacl'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 
 interface Pem {
   readonly type: string

@@ -1,5 +1,5 @@
 // Script fragments for dockerRestartScript.ts that change a manager's state and roll it back.
-import { TRIAL_SECONDS } from '../../../core/dockerRestart/dockerRestartScript.ts'
+import { TRIAL_SECONDS } from '#core/dockerRestart/dockerRestartScript.ts'
 
 const installDecryptedKey = String.raw`
   key="$root/swarm/certificates/swarm-node.key"

@@ -1,15 +1,15 @@
 // Unpacks and validates a backup on a node, and adapts it to that node.
 import { createGunzip } from 'node:zlib'
 import { pipeline } from 'node:stream/promises'
-import { AppError } from '../../../../shared/errors.ts'
-import { isExpired } from '../../../core/dockerRestart/inspectNode.ts'
+import { AppError } from '#shared/errors.ts'
+import { isExpired } from '#core/dockerRestart/inspectNode.ts'
 import {
   adaptAddresses,
   parseSavedAddresses,
   type SavedAddresses,
-} from '../../../core/docker/membership/savedSwarmAddresses.ts'
+} from '#core/docker/membership/savedSwarmAddresses.ts'
 import { isKeyEncrypted, decryptNodeKey } from './decryptNodeKey.ts'
-import type { WorkDir } from '../../../core/dockerRestart/workDir.ts'
+import type { WorkDir } from '#core/dockerRestart/workDir.ts'
 
 /** Throws AppError `backup.damaged` if the data is not gzip. */
 export async function measureUnpackedBytes(

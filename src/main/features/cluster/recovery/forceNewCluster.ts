@@ -1,8 +1,8 @@
 // Recovers from a lost quorum by making one manager the only manager.
-import { forceExpiredCommands } from '../../../../shared/actions/cluster.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import { runSteps } from '../../../core/actions/steps.ts'
+import { forceExpiredCommands } from '#shared/actions/cluster.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import { runSteps } from '#core/actions/steps.ts'
 import { forceNewClusterSteps } from './forceNewClusterSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivingManager.ts'
 import type { ClusterTools } from '../clusterTools.ts'

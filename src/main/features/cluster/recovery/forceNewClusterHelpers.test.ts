@@ -1,7 +1,7 @@
 // @module-tag linux
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { sampleNode } from '../../../../testing/state/samples.ts'
+import { sampleNode } from '#testing/state/samples.ts'
 import { describeOldAddressFix, describeRejoinSteps } from './forceNewClusterHelpers.ts'
 
 describe('a manager restored on another server', () => {

@@ -1,11 +1,11 @@
 // Previews the effects of forcing a new cluster.
-import { forceExpiredCommands } from '../../../../shared/actions/cluster.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { consequence, formatList } from '../../../core/actions/previewText.ts'
+import { forceExpiredCommands } from '#shared/actions/cluster.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
 import { previewStandaloneContainers } from '../engine/standaloneContainers.ts'
 import { addressesOf } from './forceNewClusterSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivingManager.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 
 /** Throws the same errors as forcing the new cluster. */

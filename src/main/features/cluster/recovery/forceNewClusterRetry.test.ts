@@ -1,11 +1,11 @@
 // Forcing a new cluster when Docker's response is lost or slow.
 import { connect } from 'node:net'
 import { afterEach, beforeAll, expect, it, vi } from 'vitest'
-import { createDockerClient } from '../../../core/docker/transport/dockerClient.ts'
-import { TransportAgent } from '../../../core/docker/transport/transportAgent.ts'
+import { createDockerClient } from '#core/docker/transport/dockerClient.ts'
+import { TransportAgent } from '#core/docker/transport/transportAgent.ts'
 import { startNewCluster } from './forceNewClusterHelpers.ts'
-import { fakeSwarm, type FakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { fakeSwarm, type FakeSwarm } from '#testing/engine/fakeSwarm.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

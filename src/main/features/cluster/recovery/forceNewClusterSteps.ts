@@ -1,17 +1,17 @@
 // The steps that force a new cluster. Two cases need extra work:
 // - With autolock, the node's TLS key is decrypted first, and is always encrypted again afterward.
 // - If the node's certificate has expired, Docker is first restarted with swarm mode inactive.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Shell } from '../../../core/hosts/host.ts'
-import { DockerRestartJob } from '../../../core/dockerRestart/dockerRestartJob.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Shell } from '#core/hosts/host.ts'
+import { DockerRestartJob } from '#core/dockerRestart/dockerRestartJob.ts'
 import { changes } from '../raftState/stateChangeScripts.ts'
-import { requireDockerService, type RaftNodeInfo } from '../../../core/dockerRestart/inspectNode.ts'
-import { adaptAddresses, hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
+import { requireDockerService, type RaftNodeInfo } from '#core/dockerRestart/inspectNode.ts'
+import { adaptAddresses, hostOf } from '#core/docker/membership/savedSwarmAddresses.ts'
 import { decryptNodeKey } from '../raftState/decryptNodeKey.ts'
-import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { pluralize } from '../../../core/actions/previewText.ts'
-import type { StepsSummary, Step } from '../../../core/actions/steps.ts'
+import type { SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { pluralize } from '#core/actions/previewText.ts'
+import type { StepsSummary, Step } from '#core/actions/steps.ts'
 import { stopOnAbort, waitForMembership } from '../engine/restartChecks.ts'
 import {
   startNewCluster,

@@ -1,5 +1,5 @@
 // Types and text helpers for planning the recovery from a lost quorum.
-import type { Backup, ManagerDiagnosis, Recovery } from '../../../../shared/model/swarm/swarm.ts'
+import type { Backup, ManagerDiagnosis, Recovery } from '#shared/model/swarm/swarm.ts'
 
 export type RecoveryStep = Recovery['steps'][number]
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { ManagerDiagnosis } from '../../../../shared/model/swarm/swarm.ts'
+import type { ManagerDiagnosis } from '#shared/model/swarm/swarm.ts'
 import type { RecoveryContext, RecoveryStep, ProbedManager } from './recoveryContext.ts'
 import { recoverySteps } from './recoverySteps.ts'
 

@@ -1,15 +1,10 @@
 // Plans the recovery from a lost quorum. Safe steps come first, and steps that can lose data come last.
-import {
-  joinCommand,
-  maskedToken,
-  forceExpiredCommands,
-  forceNewCommand,
-} from '../../../../shared/actions/cluster.ts'
-import { commandLine } from '../../../../shared/actions/index.ts'
-import { assertNever } from '../../../../shared/errors.ts'
-import { majority } from '../../../../shared/swarm/majority.ts'
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { hostOf, withPort } from '../../../core/docker/membership/savedSwarmAddresses.ts'
+import { joinCommand, maskedToken, forceExpiredCommands, forceNewCommand } from '#shared/actions/cluster.ts'
+import { commandLine } from '#shared/actions/index.ts'
+import { assertNever } from '#shared/errors.ts'
+import { majority } from '#shared/swarm/majority.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { hostOf, withPort } from '#core/docker/membership/savedSwarmAddresses.ts'
 import {
   otherManagers,
   joinSentences,

@@ -1,7 +1,7 @@
 // Builds iptables scripts that redirect a node's traffic from a manager's old address to its current one. This
 // works because managers identify each other by certificate, not by address.
-import { hostOf, portOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
-import type { OldAddress } from '../../../../shared/model/swarm/swarm.ts'
+import { hostOf, portOf } from '#core/docker/membership/savedSwarmAddresses.ts'
+import type { OldAddress } from '#shared/model/swarm/swarm.ts'
 
 type Addresses = Pick<OldAddress, 'told' | 'now'>
 

@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from 'vitest'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { bodiesByPath, fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { bodiesByPath, fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 import { findStaleAddress, assertAddressCurrent } from './staleAddress.ts'
 
 let fake: FakeEngine | undefined

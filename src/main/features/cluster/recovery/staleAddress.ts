@@ -1,14 +1,14 @@
 // If a manager's IP address changes (DHCP, a moved VM), the manager keeps advertising the old address, and
 // other nodes cannot reach it. Docker does not notice, so this module compares the advertised address with
 // the host's interfaces.
-import { AppError } from '../../../../shared/errors.ts'
-import type { LostAddress } from '../../../../shared/model/swarm/swarm.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { portOf, joinHostPort } from '../../../core/docker/membership/savedSwarmAddresses.ts'
-import { describeAddressFix, findLostAddress, listAddressCommands } from '../../../core/hosts/lostAddress.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { readClusterInfo } from '../../../core/state/read/clusterInfo.ts'
+import { AppError } from '#shared/errors.ts'
+import type { LostAddress } from '#shared/model/swarm/swarm.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { portOf, joinHostPort } from '#core/docker/membership/savedSwarmAddresses.ts'
+import { describeAddressFix, findLostAddress, listAddressCommands } from '#core/hosts/lostAddress.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import { readClusterInfo } from '#core/state/read/clusterInfo.ts'
 
 /**
  * Detects whether the manager advertises an address that its host no longer has. An address that still

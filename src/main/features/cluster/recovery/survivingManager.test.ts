@@ -2,13 +2,13 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
 import { readSurvivor, type SurvivingManager } from './survivingManager.ts'
-import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../../../../testing/engine/fakeSwarm.ts'
-import { unlockKey } from '../../../../testing/engine/swarmObjects.ts'
+import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '#testing/engine/fakeSwarm.ts'
+import { unlockKey } from '#testing/engine/swarmObjects.ts'
 
 const { signal } = new AbortController()
 const noRoot = new AppError('host.rootNeeded', 'ops may not run commands as root on node1.')

@@ -1,17 +1,17 @@
 // Checks whether `docker swarm init --force-new-cluster` can be run on a manager, and whether the manager's
 // node key must be decrypted first.
-import { AppError } from '../../../../shared/errors.ts'
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { inspectRaftNode, type RaftNodeInfo } from '../../../core/dockerRestart/inspectNode.ts'
-import { readMembership, type SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
-import { assertNotRedacted } from '../../../core/docker/redactSecrets.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { inspectRaftNode, type RaftNodeInfo } from '#core/dockerRestart/inspectNode.ts'
+import { readMembership, type SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { readDockerRootDir } from '#core/docker/readDockerRootDir.ts'
+import { assertNotRedacted } from '#core/docker/redactSecrets.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 import { findKeySwarm, type KeySwarmTools } from '../keys/findKeySwarm.ts'
-import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
+import { runWithTimeout } from '#shared/util/withTimeout.ts'
 
 export type ForceNewAction = ActionOf<'swarm.forceNew'>
 

@@ -1,12 +1,12 @@
 // The fake swarm in these tests applies role changes immediately.
 import { afterEach, expect, it } from 'vitest'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
-import { runAction } from '../../../../testing/actions/runAction.ts'
-import { fakeSwarm, type FakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
-import { rawNode } from '../../../../testing/engine/swarmObjects.ts'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
-import { mockClock } from '../../../../testing/fastClock.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import type { StepStatus } from '#core/actions/acceptedAction.ts'
+import { runAction } from '#testing/actions/runAction.ts'
+import { fakeSwarm, type FakeSwarm } from '#testing/engine/fakeSwarm.ts'
+import { rawNode } from '#testing/engine/swarmObjects.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { mockClock } from '#testing/fastClock.ts'
 
 let swarm: FakeSwarm | undefined
 afterEach(() => swarm?.close())

@@ -1,14 +1,14 @@
 // Updates a manager's address in the Raft state. This is needed after a manager is restored on another
 // server, because the Raft state still contains the old server's address.
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { StepTools, AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { consequence } from '../../../core/actions/previewText.ts'
-import { STALL_TIMEOUT_MS, stallError } from '../../../core/jobs/timeouts.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
-import { watchRoleChange } from '../../../core/actions/watchRoleChange.ts'
-import { retryRequest } from '../../../core/actions/retryRequest.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StepTools, AcceptedAction } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import { STALL_TIMEOUT_MS, stallError } from '#core/jobs/timeouts.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
+import { watchRoleChange } from '#core/actions/watchRoleChange.ts'
+import { retryRequest } from '#core/actions/retryRequest.ts'
 import {
   watch,
   type StepsSummary,
@@ -16,12 +16,12 @@ import {
   type Outcome,
   type Step,
   runSteps,
-} from '../../../core/actions/steps.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { getNode } from '../../../core/state/read/nodes.ts'
-import { hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
+} from '#core/actions/steps.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import { getNode } from '#core/state/read/nodes.ts'
+import { hostOf } from '#core/docker/membership/savedSwarmAddresses.ts'
 import { changeRoleWithRetry, preparePromotion, describeRoleEffects } from '../../nodes/index.ts'
 import {
   removeRedirectScript,
@@ -30,9 +30,9 @@ import {
   REDIRECT_TTL_SECONDS,
 } from './redirectOldManagerAddress.ts'
 import { type RenewContext, readRenewContext, type RenewAction } from './updateManagerAddressContext.ts'
-import { pollAttempts, retryWithProgress } from '../../../core/jobs/waitUntil.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { isRoleChangePending } from '../../../core/jobs/retryPolicy.ts'
+import { pollAttempts, retryWithProgress } from '#core/jobs/waitUntil.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { isRoleChangePending } from '#core/jobs/retryPolicy.ts'
 
 /**
  * Validates the action and returns its steps without running them. Errors from `readRenewContext` are passed

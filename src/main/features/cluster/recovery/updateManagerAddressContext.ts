@@ -2,16 +2,16 @@
 // helper, must manage the swarm in between. This module picks the helper: either another manager, or a worker
 // that is temporarily promoted.
 import { isIP } from 'node:net'
-import { AppError } from '../../../../shared/errors.ts'
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { OldAddress } from '../../../../shared/model/swarm/swarm.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { getNode, listNodes } from '../../../core/state/read/nodes.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { OldAddress } from '#shared/model/swarm/swarm.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { hostOf } from '#core/docker/membership/savedSwarmAddresses.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import { getNode, listNodes } from '#core/state/read/nodes.ts'
 import { findStaleAddresses, checkReachability } from '../../nodes/index.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import { iptablesBinary } from './redirectOldManagerAddress.ts'
 
 export type RenewAction = ActionOf<'swarm.renewAddress'>

@@ -1,12 +1,12 @@
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import type { RaftNodeInfo } from '../../../core/dockerRestart/inspectNode.ts'
-import { fakeRestartOutput } from '../../../../testing/cluster/dockerRestartFixture.ts'
-import { sampleState } from '../../../../testing/state/samples.ts'
-import type { Outcome } from '../../../core/actions/steps.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import type { RaftNodeInfo } from '#core/dockerRestart/inspectNode.ts'
+import { fakeRestartOutput } from '#testing/cluster/dockerRestartFixture.ts'
+import { sampleState } from '#testing/state/samples.ts'
+import type { Outcome } from '#core/actions/steps.ts'
 import { createOverlayRepair } from './overlayRepair.ts'
-import { fakeSwarm, type FakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { fakeSwarm, type FakeSwarm } from '#testing/engine/fakeSwarm.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -1,23 +1,23 @@
 // Previews how a restore affects the connected node, the other nodes and changes made since the backup.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
 import { readArchiveCertificate } from '../raftBackups/archiveCertificate.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { TRIAL_SECONDS } from '../../../core/dockerRestart/dockerRestartScript.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { TRIAL_SECONDS } from '#core/dockerRestart/dockerRestartScript.ts'
 import {
   isExpired,
   inspectRaftNode,
   requireDockerService,
   type RaftNodeInfo,
-} from '../../../core/dockerRestart/inspectNode.ts'
-import { chooseAdvertiseAddress, hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
-import { readMembership, type SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { consequence } from '../../../core/actions/previewText.ts'
+} from '#core/dockerRestart/inspectNode.ts'
+import { chooseAdvertiseAddress, hostOf } from '#core/docker/membership/savedSwarmAddresses.ts'
+import { readMembership, type SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import { consequence } from '#core/actions/previewText.ts'
 import { previewStandaloneContainers } from '../engine/standaloneContainers.ts'
-import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
+import { readDockerRootDir } from '#core/docker/readDockerRootDir.ts'
 import { findRunningSwarm } from '../raftBackups/findBackupSourceSwarm.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import { resolveBackupKey, type RestoreAction } from './restoreSwarm.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 

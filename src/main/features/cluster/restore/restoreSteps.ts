@@ -1,13 +1,13 @@
 // The steps that replace a node's swarm state with a backup. The previous state is saved, and is put back if the
 // node does not become the only manager of the restored swarm.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import { pluralize } from '../../../core/actions/previewText.ts'
-import type { StepProgress, StepsSummary, Step } from '../../../core/actions/steps.ts'
-import type { Shell } from '../../../core/hosts/host.ts'
-import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { chooseAdvertiseAddress, hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { pluralize } from '#core/actions/previewText.ts'
+import type { StepProgress, StepsSummary, Step } from '#core/actions/steps.ts'
+import type { Shell } from '#core/hosts/host.ts'
+import type { SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import { chooseAdvertiseAddress, hostOf } from '#core/docker/membership/savedSwarmAddresses.ts'
 import { inspectWithRetry, stopOnAbort, waitForMembership } from '../engine/restartChecks.ts'
 import { findRunningSwarm } from '../raftBackups/findBackupSourceSwarm.ts'
 import {
@@ -19,13 +19,9 @@ import {
   type NewClusterOptions,
 } from '../recovery/forceNewClusterHelpers.ts'
 import { waitForKeyEncryption } from '../keys/waitForKeyEncryption.ts'
-import { RECONNECT_TIMEOUT_MS, DockerRestartJob } from '../../../core/dockerRestart/dockerRestartJob.ts'
-import type { EngineService } from '../../../core/dockerRestart/dockerServiceCommands.ts'
-import {
-  assertFreeSpace,
-  requireDockerService,
-  type RaftNodeInfo,
-} from '../../../core/dockerRestart/inspectNode.ts'
+import { RECONNECT_TIMEOUT_MS, DockerRestartJob } from '#core/dockerRestart/dockerRestartJob.ts'
+import type { EngineService } from '#core/dockerRestart/dockerServiceCommands.ts'
+import { assertFreeSpace, requireDockerService, type RaftNodeInfo } from '#core/dockerRestart/inspectNode.ts'
 import { changes } from '../raftState/stateChangeScripts.ts'
 import { uploadArchive } from '../raftState/archiveTransfer.ts'
 import { adaptState, unpack, measureUnpackedBytes, type AdaptedState } from '../raftState/unpackBackup.ts'

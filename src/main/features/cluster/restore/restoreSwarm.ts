@@ -1,13 +1,13 @@
 // Validates and starts the restore of a backup on the connected node.
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { Backup } from '#shared/model/swarm/swarm.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { keyRequiredError } from '../raftState/unpackBackup.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import { runSteps } from '../../../core/actions/steps.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import { runSteps } from '#core/actions/steps.ts'
 import { restoreSteps } from './restoreSteps.ts'
-import { assertNotRedacted } from '../../../core/docker/redactSecrets.ts'
+import { assertNotRedacted } from '#core/docker/redactSecrets.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 
 export type RestoreAction = ActionOf<'swarm.restore'>

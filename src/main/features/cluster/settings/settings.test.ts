@@ -1,15 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { action, type ActionInput } from '../../../../shared/actions/index.ts'
-import { swarmSettings } from '../../../../shared/model/swarm/swarm.ts'
-import {
-  createTestSwarm,
-  preview,
-  run,
-  texts,
-  updates,
-} from '../../../../testing/cluster/swarmActionFixture.ts'
+import { action, type ActionInput } from '#shared/actions/index.ts'
+import { swarmSettings } from '#shared/model/swarm/swarm.ts'
+import { createTestSwarm, preview, run, texts, updates } from '#testing/cluster/swarmActionFixture.ts'
 import { formatDuration, settingsOf } from './swarmSettings.ts'
-import { startingSpec } from '../../../../testing/engine/swarmObjects.ts'
+import { startingSpec } from '#testing/engine/swarmObjects.ts'
 
 const initial = swarmSettings.parse(settingsOf(startingSpec()))
 

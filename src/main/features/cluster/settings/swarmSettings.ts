@@ -1,7 +1,7 @@
 // Converts between `SwarmSettings` and the raw swarm spec, which stores durations in nanoseconds.
 import { isDeepStrictEqual } from 'node:util'
-import type { SwarmSettings } from '../../../../shared/model/swarm/swarm.ts'
-import { SECOND_NS } from '../../../../shared/util/unitSizes.ts'
+import type { SwarmSettings } from '#shared/model/swarm/swarm.ts'
+import { SECOND_NS } from '#shared/util/unitSizes.ts'
 import { staleValueError } from '../../services/index.ts'
 import type { RawSwarmSpec } from '../rawSwarm.ts'
 

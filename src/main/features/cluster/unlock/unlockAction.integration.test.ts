@@ -1,13 +1,7 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import {
-  follow,
-  keysWith,
-  createTestSwarm,
-  preview,
-  run,
-} from '../../../../testing/cluster/swarmActionFixture.ts'
-import { nextUnlockKey, unlockKey } from '../../../../testing/engine/swarmObjects.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { follow, keysWith, createTestSwarm, preview, run } from '#testing/cluster/swarmActionFixture.ts'
+import { nextUnlockKey, unlockKey } from '#testing/engine/swarmObjects.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -1,14 +1,14 @@
 // Unlocks the connected manager and, on request, all other managers. They get the key in parallel, because
 // none of them finishes starting until a majority is unlocked.
-import { AppError } from '../../../../shared/errors.ts'
-import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
-import type { AcceptedAction, StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { runSteps, type Outcome, type Step, type StepProgress } from '../../../core/actions/steps.ts'
-import { toAppError } from '../../../core/docker/toAppError.ts'
-import { Semaphore } from '../../../core/jobs/semaphore.ts'
-import { overlaysHint } from '../../../core/state/overlayCheck.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
+import { AppError } from '#shared/errors.ts'
+import { waitAtMost } from '#shared/util/withTimeout.ts'
+import type { AcceptedAction, StepStatus, StepTools } from '#core/actions/acceptedAction.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { runSteps, type Outcome, type Step, type StepProgress } from '#core/actions/steps.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
+import { overlaysHint } from '#core/state/overlayCheck.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 import { inspectWithRetry, stopOnAbort } from '../engine/restartChecks.ts'
 import { tryKeys } from '../keys/sendKey.ts'
@@ -16,7 +16,7 @@ import { inferStateFromError } from '../recovery/diagnoseQuorum.ts'
 import { createOverlayRepair, findUnlockFault } from '../restore/overlayRepair.ts'
 import { sendKeyIfLocked, waitForLeader, type ReachedManager } from './unlockManager.ts'
 import { planUnlock, type UnlockAction, type UnlockPlan } from './unlockPlan.ts'
-import type { PinJournal } from '../../../core/actions/actionTools.ts'
+import type { PinJournal } from '#core/actions/actionTools.ts'
 
 const LEADER_TIMEOUT_MS = 30_000
 /** Managers that start together can need several elections. */

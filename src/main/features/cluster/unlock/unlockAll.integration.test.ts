@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { AllTools } from '../../../../testing/actions/actionDepsFixture.ts'
-import { fakeRestartOutput } from '../../../../testing/cluster/dockerRestartFixture.ts'
-import { createTestSwarm, follow, keysWith, run } from '../../../../testing/cluster/swarmActionFixture.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { managerNode, rawService, rawTask, unlockKey } from '../../../../testing/engine/swarmObjects.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import type { Pin, PinJournal } from '../../../core/actions/actionTools.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AllTools } from '#testing/actions/actionDepsFixture.ts'
+import { fakeRestartOutput } from '#testing/cluster/dockerRestartFixture.ts'
+import { createTestSwarm, follow, keysWith, run } from '#testing/cluster/swarmActionFixture.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { managerNode, rawService, rawTask, unlockKey } from '#testing/engine/swarmObjects.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import type { Pin, PinJournal } from '#core/actions/actionTools.ts'
 
 beforeAll(startFastClock)
 

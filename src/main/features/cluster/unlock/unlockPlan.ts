@@ -1,9 +1,9 @@
 // Decides which managers an unlock covers, and which keys they get.
-import { AppError } from '../../../../shared/errors.ts'
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { assertNotRedacted } from '../../../core/docker/redactSecrets.ts'
-import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import type { KnownNode } from '../../../core/nodeConnections/nodeConnections.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { assertNotRedacted } from '#core/docker/redactSecrets.ts'
+import type { SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import type { KnownNode } from '#core/nodeConnections/nodeConnections.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 import {
   findKeySwarm,

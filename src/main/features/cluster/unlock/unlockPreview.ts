@@ -1,5 +1,5 @@
-import { consequence, formatList } from '../../../core/actions/previewText.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 import { planUnlock, type UnlockAction } from './unlockPlan.ts'
 

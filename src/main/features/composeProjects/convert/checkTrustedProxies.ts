@@ -1,8 +1,8 @@
 // An app trusts its reverse proxy by address. On an overlay network, the proxy's address is in the swarm's pool.
-import { isWithin, overlap } from '../../../../shared/network/addresses.ts'
-import { readRelayedPorts } from '../../../../shared/network/portRelay.ts'
-import { readPorts } from '../../../../shared/services/serviceSettings.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import { isWithin, overlap } from '#shared/network/addresses.ts'
+import { readRelayedPorts } from '#shared/network/portRelay.ts'
+import { readPorts } from '#shared/services/serviceSettings.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import type { DesiredService } from '../../stacks/index.ts'
 import { finding } from './finding.ts'
 import type { InspectedContainer } from './inspectProject.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { Json } from '../../../../shared/util/json.ts'
+import type { Json } from '#shared/util/json.ts'
 import { compareProjectPorts } from './comparePorts.ts'
 
 const LOOPBACK = { address: '127.0.0.1' }

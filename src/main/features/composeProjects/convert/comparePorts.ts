@@ -1,13 +1,9 @@
 // Checks that a planned stack would publish exactly the ports of a Compose project, on the same addresses.
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import {
-  CHANGED_PORTS_LABEL,
-  formatListener,
-  readRelayedPorts,
-} from '../../../../shared/network/portRelay.ts'
-import { readPorts } from '../../../../shared/services/serviceSettings.ts'
-import { listExposedTargets, toExposedService } from '../../../../shared/state/serviceExposure.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import { CHANGED_PORTS_LABEL, formatListener, readRelayedPorts } from '#shared/network/portRelay.ts'
+import { readPorts } from '#shared/services/serviceSettings.ts'
+import { listExposedTargets, toExposedService } from '#shared/state/serviceExposure.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import type { DesiredService } from '../../stacks/index.ts'
 import { finding } from './finding.ts'
 import type { InspectedContainer } from './inspectProject.ts'

@@ -1,5 +1,5 @@
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import { formatList } from '#core/actions/previewText.ts'
 
 export const finding = (
   severity: PlanFinding['severity'],

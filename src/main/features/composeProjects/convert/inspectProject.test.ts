@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { bodiesByPath, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { bodiesByPath, fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { describeServices, inspectProject } from './inspectProject.ts'
 
 /** Describes a project with one container for each status. */

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { bodiesByPath, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { sampleService, sampleState } from '../../../../testing/state/samples.ts'
-import { stub } from '../../../../testing/stub.ts'
+import { bodiesByPath, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleService, sampleState } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
 import type { InspectedContainer, InspectedProject } from './inspectProject.ts'
 import { listTargets } from './listTargets.ts'
 

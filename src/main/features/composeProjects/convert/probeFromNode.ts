@@ -1,10 +1,10 @@
 // Checks from a node whether a port or URL responds. Loopback ports are reachable only from there.
 import { once } from 'node:events'
 import { duplexPair, type Duplex } from 'node:stream'
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { Shell } from '../../../core/hosts/host.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Shell } from '#core/hosts/host.ts'
 import { probeSite } from '../../siteChecks/index.ts'
 
 const CONNECT_TIMEOUT_MS = 30_000

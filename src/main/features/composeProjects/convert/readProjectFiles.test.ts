@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
 import { readProjectFiles } from './readProjectFiles.ts'
 
 const { signal } = new AbortController()

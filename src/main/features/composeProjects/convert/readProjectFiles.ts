@@ -1,10 +1,10 @@
 // Reads a project's Compose files from its node, together with the files that they reference.
 import { posix } from 'node:path'
-import { AppError } from '../../../../shared/errors.ts'
-import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { runAsRootIfPossible } from '../../../core/hosts/runAsRootIfPossible.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StackFile, StackSource } from '#shared/model/swarm/stack.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { runAsRootIfPossible } from '#core/hosts/runAsRootIfPossible.ts'
 import { readReferencedFiles, stackFileOf } from '../../stacks/index.ts'
 import type { InspectedProject } from './inspectProject.ts'
 

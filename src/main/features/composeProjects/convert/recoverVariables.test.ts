@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { sourceOf } from '../../../../testing/compose/swarmAdaptationFixture.ts'
-import { stub } from '../../../../testing/stub.ts'
+import { sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
+import { stub } from '#testing/stub.ts'
 import type { InspectedContainer } from './inspectProject.ts'
 import { recoverVariables } from './recoverVariables.ts'
 

@@ -1,9 +1,9 @@
 // Finds the variables that a project was started with, if they came from a shell or `.env` has changed since.
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
-import { getPath } from '../../../../shared/util/json.ts'
-import { toAssignments } from '../../../core/compose/adaptToSwarm/service/assignments.ts'
-import { variablesOf } from '../../../core/compose/load/loadFiles.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { parseComposeRoot } from '#shared/yaml/parseComposeRoot.ts'
+import { getPath } from '#shared/util/json.ts'
+import { toAssignments } from '#core/compose/adaptToSwarm/service/assignments.ts'
+import { variablesOf } from '#core/compose/load/loadFiles.ts'
 import type { InspectedProject } from './inspectProject.ts'
 
 /** No variable can contain this character. */

@@ -1,5 +1,5 @@
 // Without a port label, Traefik's Docker provider uses a container's lowest exposed port. Swarm ignores `expose`.
-import { COMPOSE_PROJECT_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { COMPOSE_PROJECT_LABEL } from '#shared/util/dockerLabels.ts'
 
 /**
  * Returns the labels that make Traefik keep using that port.

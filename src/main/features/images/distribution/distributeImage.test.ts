@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { AppError } from '../../../../shared/errors.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { AppError } from '#shared/errors.ts'
 import { pushToRegistry } from './distributeImage.ts'
 import { summarizeError } from './imageDelivery.ts'
 

@@ -1,28 +1,23 @@
 // Distributes a built image to the nodes, or pushes it to a registry. Without a registry, the service refers to
 // the image by digest, so Docker uses the node's local copy and does not pull it again.
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { pluralize, formatList } from '../../../core/actions/previewText.ts'
-import type { StepProgress } from '../../../core/actions/steps.ts'
-import { tagImage } from '../../../core/docker/api/images.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { Host } from '../../../core/hosts/host.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { pluralize, formatList } from '#core/actions/previewText.ts'
+import type { StepProgress } from '#core/actions/steps.ts'
+import { tagImage } from '#core/docker/api/images.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { Host } from '#core/hosts/host.ts'
 import { pushImage } from '../buildStream.ts'
-import { streamOutput } from '../../../core/actions/streamOutput.ts'
+import { streamOutput } from '#core/actions/streamOutput.ts'
 import { changeNode } from '../../nodes/index.ts'
 import { checkCredentials, decodeRegistryAuth } from '../../registries/index.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import { ImageDelivery, pushToSwarmdeck, readImage, shortenDigest, summarizeError } from './imageDelivery.ts'
 import { listNodesRequiringHttps } from './loopbackTrust.ts'
-import {
-  isIdTag,
-  localImageName,
-  toIdRepository,
-  TUNNEL_ADDRESS,
-} from '../../../../shared/apps/localImages.ts'
-import { listRepoDigests, repositoryOf } from '../../../core/images/repoDigests.ts'
+import { isIdTag, localImageName, toIdRepository, TUNNEL_ADDRESS } from '#shared/apps/localImages.ts'
+import { listRepoDigests, repositoryOf } from '#core/images/repoDigests.ts'
 
 /** @param registry a prefix such as `registry.example.com/shop`, or empty for no registry */
 export const imageName = (app: string, registry: string): string =>

@@ -1,11 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { localImageName } from '../../../../shared/apps/localImages.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { nodeOf } from '../../../../testing/services/swarmFixtures.ts'
-import { stub } from '../../../../testing/stub.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import type { Host } from '../../../core/hosts/host.ts'
+import { localImageName } from '#shared/apps/localImages.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { nodeOf } from '#testing/services/swarmFixtures.ts'
+import { stub } from '#testing/stub.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { Host } from '#core/hosts/host.ts'
 import { ensureDigest } from './distributeImage.ts'
 
 const TAG = localImageName('shop_build:0123456789ab')

@@ -3,32 +3,26 @@
 // directly from another node, with `docker save` and `docker load`. If a node refuses that registry, those two
 // commands are the only route.
 import { z } from 'zod'
-import { isIdTag, TUNNEL_ADDRESS } from '../../../../shared/apps/localImages.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { list } from '../../../core/docker/fieldSchemas.ts'
-import {
-  listImages,
-  tagImage,
-  removeImage,
-  inspectImage,
-  readImageArchive,
-} from '../../../core/docker/api/images.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { findLoadError, loadImageArchive } from '../../../core/images/loadImageArchive.ts'
-import { pullImage } from '../../../core/images/pullImage.ts'
-import { isInContainerdStore, listRepoDigests, repositoryOf } from '../../../core/images/repoDigests.ts'
-import { Semaphore } from '../../../core/jobs/semaphore.ts'
-import type { ImageRegistry } from '../../../core/store/imageRegistry.ts'
-import { describeRoute, openTransfer } from '../../../core/transfer/transfer.ts'
+import { isIdTag, TUNNEL_ADDRESS } from '#shared/apps/localImages.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { list } from '#core/docker/fieldSchemas.ts'
+import { listImages, tagImage, removeImage, inspectImage, readImageArchive } from '#core/docker/api/images.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { findLoadError, loadImageArchive } from '#core/images/loadImageArchive.ts'
+import { pullImage } from '#core/images/pullImage.ts'
+import { isInContainerdStore, listRepoDigests, repositoryOf } from '#core/images/repoDigests.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
+import type { ImageRegistry } from '#core/store/imageRegistry.ts'
+import { describeRoute, openTransfer } from '#core/transfer/transfer.ts'
 import { pushImage } from '../buildStream.ts'
 import { listNodesRequiringHttps } from './loopbackTrust.ts'
 import { withRegistryTunnel } from './registryTunnel.ts'
-import { getPath, listOf, textOf } from '../../../../shared/util/json.ts'
+import { getPath, listOf, textOf } from '#shared/util/json.ts'
 
 /** A direct copy sends every layer, so a change that is this small goes through Swarmdeck. */
 const SMALL_CHANGE = { shareOfImage: 0.02, bytesPerNode: 128 * 1024 }

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
-import { bodiesByPath, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { nodeOf } from '../../../../testing/services/swarmFixtures.ts'
-import { stub } from '../../../../testing/stub.ts'
-import type { Host } from '../../../core/hosts/host.ts'
+import { swarmRegistry } from '#shared/apps/swarmRegistry.ts'
+import { bodiesByPath, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { nodeOf } from '#testing/services/swarmFixtures.ts'
+import { stub } from '#testing/stub.ts'
+import type { Host } from '#core/hosts/host.ts'
 import { checkSwarmRegistry } from './loopbackTrust.ts'
 
 const { signal } = new AbortController()

@@ -2,15 +2,15 @@
 // `insecure-registries` setting replaces the default that allows it.
 import { BlockList } from 'node:net'
 import { z } from 'zod'
-import { swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { isVersionBelow } from '../../../../shared/util/compareVersions.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { readInfo } from '../../../core/docker/api/system.ts'
-import { list } from '../../../core/docker/fieldSchemas.ts'
+import { swarmRegistry } from '#shared/apps/swarmRegistry.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { isVersionBelow } from '#shared/util/compareVersions.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { readInfo } from '#core/docker/api/system.ts'
+import { list } from '#core/docker/fieldSchemas.ts'
 
 const TIMEOUT_MS = 15_000
 const infoSchema = z.object({

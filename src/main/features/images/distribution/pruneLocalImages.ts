@@ -1,13 +1,13 @@
 // Removes the built images of an app or stack that are no longer needed, and their node labels.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import { toIdRepository, versionLabelKey } from '../../../../shared/apps/localImages.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { listImages, removeImage } from '../../../core/docker/api/images.ts'
-import { toFamiliarRepository } from '../../../core/images/repoDigests.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import { AppError } from '#shared/errors.ts'
+import { toIdRepository, versionLabelKey } from '#shared/apps/localImages.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { listImages, removeImage } from '#core/docker/api/images.ts'
+import { toFamiliarRepository } from '#core/images/repoDigests.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import { changeNode } from '../../nodes/index.ts'
 
 export interface RetainedImages {

@@ -1,14 +1,14 @@
 // Connects a node to the registry embedded in Swarmdeck, through a reverse SSH tunnel.
 import type { Duplex } from 'node:stream'
-import { AppError } from '../../../../shared/errors.ts'
-import { formatTimeout } from '../../../core/jobs/timeouts.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { isPortInUse } from '../../../core/hosts/reverseForwarding.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
-import { type ImageRegistry } from '../../../core/store/imageRegistry.ts'
+import { AppError } from '#shared/errors.ts'
+import { formatTimeout } from '#core/jobs/timeouts.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { isPortInUse } from '#core/hosts/reverseForwarding.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
+import { type ImageRegistry } from '#core/store/imageRegistry.ts'
 import { encodeRegistryAuth } from '../../registries/index.ts'
-import { TUNNEL_PORT, TUNNEL_ADDRESS } from '../../../../shared/apps/localImages.ts'
+import { TUNNEL_PORT, TUNNEL_ADDRESS } from '#shared/apps/localImages.ts'
 
 /** Retry interval while another transfer is using the node's tunnel port. */
 const PORT_RETRY_INTERVAL_MS = 2000

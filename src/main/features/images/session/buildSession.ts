@@ -2,8 +2,8 @@
 // Docker upgrades the POST /session connection to HTTP/2, and Swarmdeck then acts as a gRPC server on it.
 import { randomUUID } from 'node:crypto'
 import protobuf from 'protobufjs/minimal.js'
-import { openSessionSocket } from '../../../core/docker/api/builds.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { openSessionSocket } from '#core/docker/api/builds.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { serveGrpc, type GrpcMethod } from './grpcServer.ts'
 import { decodeFields, textOf } from './protobufFields.ts'
 

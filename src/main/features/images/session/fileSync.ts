@@ -1,7 +1,7 @@
 // The sender of BuildKit's file sync (fsutil). It lists every file, and BuildKit requests those whose size, time or
 // mode differs from its own copy. Requests name a file by its position in the list, so nothing else can be read.
 import protobuf from 'protobufjs/minimal.js'
-import type { TarEntry } from '../../../core/docker/tar.ts'
+import type { TarEntry } from '#core/docker/tar.ts'
 import type { GrpcCall } from './grpcServer.ts'
 import { decodeFields } from './protobufFields.ts'
 

@@ -1,6 +1,6 @@
 // Builds chart series from the metrics history. Each chart starts with the total, followed by the individual
 // tasks or services from largest to smallest.
-import type { MetricsHistory } from '../../../../shared/model/metrics.ts'
+import type { MetricsHistory } from '#shared/model/metrics.ts'
 import { rounded } from '../nodeMetrics.ts'
 import type { HistoryData } from './historyStore.ts'
 import type { SeriesKey, Measure, Subject } from './series.ts'

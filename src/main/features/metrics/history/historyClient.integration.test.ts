@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
-import { expectMode } from '../../../../testing/platform/platformFixture.ts'
+import { expectMode } from '#testing/platform/platformFixture.ts'
 import { openBlockFile } from './historyDatabase.ts'
 import { openHistory, type History } from './historyClient.ts'
 import type { StoredBlock } from './historyStore.ts'

@@ -2,14 +2,14 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Log } from '../../../core/deps.ts'
-import { resolveWorkerFile } from '../../../core/platform/resolveWorkerFile.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Log } from '#core/deps.ts'
+import { resolveWorkerFile } from '#core/platform/resolveWorkerFile.ts'
 import type { HistoryRange } from './resolutions.ts'
 import { HistoryStore, type HistoryData } from './historyStore.ts'
 import type { Batch, Subject } from './series.ts'
 import type { FromHistory, HistoryWorkerData, ToHistory } from './workerMessages.ts'
-import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
+import { waitAtMost } from '#shared/util/withTimeout.ts'
 
 export interface History {
   add(batch: Batch): void

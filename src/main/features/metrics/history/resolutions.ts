@@ -1,7 +1,7 @@
 // Defines the resolutions of the metrics history. 10-second samples are kept for an hour, 1-minute samples
 // for two days, and 15-minute samples for a month. After that, a node keeps each day's highest 15-minute sample.
-import type { MetricsRange } from '../../../../shared/model/metrics.ts'
-import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '../../../../shared/util/unitSizes.ts'
+import type { MetricsRange } from '#shared/model/metrics.ts'
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '#shared/util/unitSizes.ts'
 
 export interface Resolution {
   /** Each value is the mean over this interval, except for `PEAK_GRAIN`. */

@@ -1,5 +1,5 @@
 // Converts a cluster's metrics into history samples.
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import type { MetricsSnapshot } from '../clusterCollector.ts'
 import type { Sample } from './series.ts'
 

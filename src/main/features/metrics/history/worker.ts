@@ -1,6 +1,6 @@
 // The metrics history is stored by a worker thread, because SQLite's disk I/O would block the main thread.
 import { parentPort, workerData } from 'node:worker_threads'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
 import { openBlockFile, type OpenBlockFile } from './historyDatabase.ts'
 import { HistoryStore } from './historyStore.ts'
 import type { FromHistory, HistoryWorkerData, ToHistory } from './workerMessages.ts'

@@ -1,12 +1,12 @@
 // Builds the preview for pausing or activating a node. The previews for draining and removing a node reuse
 // some of the warnings in this file.
-import type { ActionPreview, Consequence } from '../../../../shared/state/operation.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
+import type { ActionPreview, Consequence } from '#shared/state/operation.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
 import { liveTasks, staleValueError } from '../../services/index.ts'
 import type { AvailabilityAction } from '../updateNode.ts'
-import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
+import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
 
 export interface NodeContext {
   readonly node: SwarmNode

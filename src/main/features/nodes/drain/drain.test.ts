@@ -1,16 +1,9 @@
 import { expect, test } from 'vitest'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { runToCompletion } from '../../../../testing/runToCompletion.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { runToCompletion } from '#testing/runToCompletion.ts'
 import { planDrain, type DrainContext } from './drainPlan.ts'
 import { drainPreview } from './drainPreview.ts'
-import {
-  requirementsOf,
-  byId,
-  manager,
-  nodeOf,
-  serviceOf,
-  taskOf,
-} from '../../../../testing/services/swarmFixtures.ts'
+import { requirementsOf, byId, manager, nodeOf, serviceOf, taskOf } from '#testing/services/swarmFixtures.ts'
 
 const hostPort: Service['ports'] = [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }]
 const replicated = (count: number) => ({ mode: { kind: 'replicated', replicas: count } }) as const

@@ -1,17 +1,17 @@
 // Reads the input for a drain plan. Nodes, services and affected tasks come from Docker, so that the preview
 // cannot miss a service that the drain would stop. Other tasks come from the cluster state.
-import type { Engine } from '../../../core/docker/engine.ts'
-import { readTasks } from '../../../core/actions/readTasks.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { getNode, listNodes } from '../../../core/state/read/nodes.ts'
-import { collectFromServices } from '../../../core/state/read/rawServices.ts'
-import { normalizeService } from '../../../core/state/records/serviceRecord.ts'
-import { listTasksOf } from '../../../core/state/read/tasksByService.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readTasks } from '#core/actions/readTasks.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { getNode, listNodes } from '#core/state/read/nodes.ts'
+import { collectFromServices } from '#core/state/read/rawServices.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
+import { listTasksOf } from '#core/state/read/tasksByService.ts'
 import { liveTasks } from '../../services/index.ts'
 import type { DrainContext } from './drainPlan.ts'
 import type { DrainAction } from './drainPreview.ts'
 import type { RemoveAction } from '../removal/nodeRemovalPlan.ts'
-import { withFileSystems } from '../../../core/state/health/dataFacts.ts'
+import { withFileSystems } from '#core/state/health/dataFacts.ts'
 
 /**
  * Throws AppError `engine.notFound` if the node to drain does not exist. Nodes listed in

@@ -1,7 +1,7 @@
 // Describes the effects of draining a node, for the drain and removal previews.
-import type { Consequence, ServiceRelocation } from '../../../../shared/state/operation.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { consequence, forService, pluralize, formatList } from '../../../core/actions/previewText.ts'
+import type { Consequence, ServiceRelocation } from '#shared/state/operation.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { consequence, forService, pluralize, formatList } from '#core/actions/previewText.ts'
 import type { DrainPlan, ServiceMove } from './drainPlan.ts'
 
 /**

@@ -1,12 +1,12 @@
 // Tests that when several nodes are drained together, Swarmdeck does not plan to move tasks between them.
 import { afterEach, expect, test } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { action, type ActionInput } from '../../../../shared/actions/index.ts'
-import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
-import { previewAction, runAction } from '../../../../testing/actions/runAction.ts'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
-import { fakeSwarm, type FakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
-import { rawNode, rawService, rawTask } from '../../../../testing/engine/swarmObjects.ts'
+import { AppError } from '#shared/errors.ts'
+import { action, type ActionInput } from '#shared/actions/index.ts'
+import type { StepStatus } from '#core/actions/acceptedAction.ts'
+import { previewAction, runAction } from '#testing/actions/runAction.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { fakeSwarm, type FakeSwarm } from '#testing/engine/fakeSwarm.ts'
+import { rawNode, rawService, rawTask } from '#testing/engine/swarmObjects.ts'
 
 const never = new AbortController().signal
 let swarm: FakeSwarm | undefined

@@ -1,15 +1,15 @@
 import { beforeAll, expect, test } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import {
   startFakeSwarm,
   run,
   stepStates,
   runSteps,
   leaderAndTwoWorkers,
-} from '../../../../testing/nodes/nodeActionFixture.ts'
-import type { FakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
-import { rawService, rawTask } from '../../../../testing/engine/swarmObjects.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+} from '#testing/nodes/nodeActionFixture.ts'
+import type { FakeSwarm } from '#testing/engine/fakeSwarm.ts'
+import { rawService, rawTask } from '#testing/engine/swarmObjects.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

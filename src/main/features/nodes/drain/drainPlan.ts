@@ -1,9 +1,9 @@
 // Predicts where the tasks of a drained node go, and which services can be scaled up first.
-import { byName } from '../../../../shared/text/naturalSort.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { isJob, type Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { isTimer } from '../../../../shared/services/taskExits.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { isJob, type Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { isTimer } from '#shared/services/taskExits.ts'
 import {
   addToLoad,
   addTask,
@@ -15,13 +15,13 @@ import {
   removeFromLoad,
   type Load,
   type PlacementFailure,
-} from '../../../../shared/swarm/placement.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import type { SliceableWork } from '../../../core/jobs/runInSlices.ts'
+} from '#shared/swarm/placement.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { SliceableWork } from '#core/jobs/runInSlices.ts'
 import { isLive } from '../../services/index.ts'
-import { findMissingImage, MISSING_IMAGE_REMEDY } from '../../../../shared/apps/missingImage.ts'
-import { describeConstraints } from '../../../../shared/swarm/imageConstraint.ts'
-import { isDatabase } from '../../../../shared/databases/databasePorts.ts'
+import { findMissingImage, MISSING_IMAGE_REMEDY } from '#shared/apps/missingImage.ts'
+import { describeConstraints } from '#shared/swarm/imageConstraint.ts'
+import { isDatabase } from '#shared/databases/databasePorts.ts'
 
 export interface DrainContext {
   readonly node: SwarmNode

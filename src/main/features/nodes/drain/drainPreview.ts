@@ -1,15 +1,15 @@
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { isHeldBack } from '../../../../shared/model/swarm/task.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { isHeldBack } from '#shared/model/swarm/task.ts'
 import { liveTasks, staleValueError } from '../../services/index.ts'
 import { getNodeReference } from '../nodeCommands.ts'
 import { describeLastActiveNodes, describeManagerDrain } from './availabilityPreview.ts'
-import { consequence, forService, pluralize } from '../../../core/actions/previewText.ts'
-import { MISSING_IMAGE_REMEDY } from '../../../../shared/apps/missingImage.ts'
+import { consequence, forService, pluralize } from '#core/actions/previewText.ts'
+import { MISSING_IMAGE_REMEDY } from '#shared/apps/missingImage.ts'
 import type { DrainPlan, DrainContext } from './drainPlan.ts'
 import { describeDrain, toPlacementRows } from './drainEffects.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 
 export type DrainAction = ActionOf<'node.drain'>
 

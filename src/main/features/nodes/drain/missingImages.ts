@@ -1,11 +1,11 @@
 // Swarm trusts a node's image label, so a drain can send a task to a node whose built image was pruned.
-import { isLocalImage } from '../../../../shared/apps/localImages.ts'
-import { describeMissingImage } from '../../../../shared/apps/missingImage.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { inspectImage } from '../../../core/docker/api/images.ts'
-import { isNotFound } from '../../../core/docker/notFound.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import { isLocalImage } from '#shared/apps/localImages.ts'
+import { describeMissingImage } from '#shared/apps/missingImage.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { inspectImage } from '#core/docker/api/images.ts'
+import { isNotFound } from '#core/docker/notFound.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import type { DrainPlan } from './drainPlan.ts'
 
 const TIMEOUT_MS = 5000

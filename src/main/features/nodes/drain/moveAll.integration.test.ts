@@ -1,10 +1,10 @@
 // Runs a drain with `moveTo` in the whole app, on the demo swarm.
 import { afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest'
-import { mayRepeat } from '../../../../shared/actions/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
-import { clientOf, runToSuccess, toSource } from '../../../../testing/storage/volumeMigrationFixture.ts'
+import { mayRepeat } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
+import { clientOf, runToSuccess, toSource } from '#testing/storage/volumeMigrationFixture.ts'
 import * as images from '../../storage/moveService/preloadImages.ts'
 
 beforeAll(startFastClock)

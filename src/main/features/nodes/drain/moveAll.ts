@@ -1,11 +1,11 @@
 // Moves a node's services with their data in turn, and then drains the node. The moves and the drain are
 // operations of their own, so each keeps its checks, its journal and its recovery.
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Action } from '../../../../shared/actions/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { runSteps, type Outcome, type Step, type StepProgress } from '../../../core/actions/steps.ts'
+import type { Action } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { runSteps, type Outcome, type Step, type StepProgress } from '#core/actions/steps.ts'
 import type { NodeTools } from '../nodeTools.ts'
 import { planMoveAll, toMoveAction, type MoveAllAction, type MoveAllContext } from './moveAllPlan.ts'
 import { notDrainedError } from './moveAllPreview.ts'

@@ -1,9 +1,9 @@
 // Combines the previews of the moves with the preview of the drain that follows them.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
-import { consequence, formatList, forService, pluralize } from '../../../core/actions/previewText.ts'
-import { joinStackFilePreviews } from '../../../core/actions/stackFilePreviews.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
+import { consequence, formatList, forService, pluralize } from '#core/actions/previewText.ts'
+import { joinStackFilePreviews } from '#core/actions/stackFilePreviews.ts'
 import { planMoveAll, type MoveAllAction, type MoveAllContext, type MoveAllPlan } from './moveAllPlan.ts'
 
 /** The table already says that the services move together, and with their data. */

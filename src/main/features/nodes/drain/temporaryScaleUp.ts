@@ -1,17 +1,17 @@
 // Avoids downtime during a drain. Each service that runs only on the drained node gets an extra task on
 // another node first, and is scaled back down afterward.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { StepTools } from '../../../core/actions/acceptedAction.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
 import { updateServiceSpec, staleValueError } from '../../services/index.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { readService, replicasOf } from '../../../core/state/read/rawService.ts'
-import { retryRequest } from '../../../core/actions/retryRequest.ts'
-import { watch, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
-import type { ReplicaJournal } from '../../../core/actions/actionTools.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { readService, replicasOf } from '#core/state/read/rawService.ts'
+import { retryRequest } from '#core/actions/retryRequest.ts'
+import { watch, type StepProgress, type Outcome, type Step } from '#core/actions/steps.ts'
+import type { ReplicaJournal } from '#core/actions/actionTools.ts'
 import type { ScaleUp } from './drainPlan.ts'
 import { watchServiceUpdates } from './watchServiceUpdates.ts'
-import { isTransientError } from '../../../core/jobs/retryPolicy.ts'
+import { isTransientError } from '#core/jobs/retryPolicy.ts'
 
 export interface TemporaryScaleUp {
   /** The steps to run before the node is drained. */

@@ -1,11 +1,11 @@
 // When several nodes are drained together, this step first waits until all of them are paused. Otherwise
 // tasks could move to a node that is about to be drained.
-import { listNodes } from '../../../core/state/read/nodes.ts'
-import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { retryRequest } from '../../../core/actions/retryRequest.ts'
-import type { StepProgress, Outcome, Step } from '../../../core/actions/steps.ts'
-import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { retryRequest } from '#core/actions/retryRequest.ts'
+import type { StepProgress, Outcome, Step } from '#core/actions/steps.ts'
+import { pollAttempts } from '#core/jobs/waitUntil.ts'
 
 /**
  * Give up if this much time passes without another node pausing. Each node is paused by a separate action,

@@ -1,7 +1,7 @@
 // Watches several services until all have converged or one fails.
-import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
-import type { ProgressPoller, PollStatus } from '../../../core/actions/progressPoller.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import { watchServiceUpdate } from '#core/actions/watchServiceUpdate.ts'
+import type { ProgressPoller, PollStatus } from '#core/actions/progressPoller.ts'
+import { formatList } from '#core/actions/previewText.ts'
 
 /** Stops waiting for a service if someone else changes or removes it. */
 export function watchServiceUpdates(

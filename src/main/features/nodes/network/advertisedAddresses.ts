@@ -1,12 +1,12 @@
 // The node list shows the address that a node connects from. The other nodes send their traffic to the address
 // that it advertises, which only the node itself reports.
 import { isIP } from 'node:net'
-import type { AdvertisedAddress } from '../../../../shared/model/setup/networkTest.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { isSameNetwork } from '../../../core/hosts/lostAddress.ts'
-import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'
+import type { AdvertisedAddress } from '#shared/model/setup/networkTest.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { isSameNetwork } from '#core/hosts/lostAddress.ts'
+import { readServerAddresses } from '#core/hosts/serverAddresses.ts'
 
 const READ_TIMEOUT_MS = 20_000
 

@@ -1,8 +1,8 @@
 // Simulates the network test in demo mode. No packets are sent. Instead, the simulated Docker engine reports
 // which pairs of nodes should appear blocked.
 import { z } from 'zod'
-import type { BrokenRoute, NetworkTest } from '../../../../shared/model/setup/networkTest.ts'
-import type { Host } from '../../../core/hosts/host.ts'
+import type { BrokenRoute, NetworkTest } from '#shared/model/setup/networkTest.ts'
+import type { Host } from '#core/hosts/host.ts'
 import { explainLosses } from './explainPacketLoss.ts'
 import { parseRules, swarmPorts } from '../../firewall/index.ts'
 import type { NetworkTestOptions } from './runNetworkTest.ts'

@@ -1,7 +1,7 @@
 // Tests whether ESP, the protocol of encrypted overlay networks, gets from one node to another. Needs root.
 // Packets alone cannot show this: ESP has no ports, so after a node has sent one packet to a peer, its firewall
 // accepts all ESP from that peer as replies for ten minutes. The receiver's rules are therefore evaluated first.
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import { diagnoseRoutes, type RouteDiagnosis } from './diagnoseRoutes.ts'
 import { explainBlockedRoutes, type RouteEndpoint } from './explainPacketLoss.ts'
 import {

@@ -1,6 +1,6 @@
 // Explains why packets are lost on a route: which rule drops them and how to fix it, or what else to check.
-import type { Remedy } from '../../../../shared/model/setup/machineCheck.ts'
-import { formatTraffic } from '../../../../shared/model/setup/networkTest.ts'
+import type { Remedy } from '#shared/model/setup/machineCheck.ts'
+import { formatTraffic } from '#shared/model/setup/networkTest.ts'
 import {
   buildFirewallFixes,
   type BlockedRoute,

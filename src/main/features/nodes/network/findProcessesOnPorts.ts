@@ -1,5 +1,5 @@
 // Finds processes that already use Swarm's ports on a server that has not joined a swarm yet.
-import type { Host } from '../../../core/hosts/host.ts'
+import type { Host } from '#core/hosts/host.ts'
 
 const script = `LC_ALL=C; export LC_ALL
 { ss -Hlntup || netstat -lntup; } 2>/dev/null`

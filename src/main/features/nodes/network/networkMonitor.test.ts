@@ -1,15 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import type { BrokenRoute, NetworkTest } from '../../../../shared/model/setup/networkTest.ts'
-import { emptyClusterState, type ClusterState } from '../../../core/state/clusterState.ts'
-import { meshResult, overlayTestWith } from '../../../../testing/shared/meshSamples.ts'
-import { clusterHealth } from '../../../core/state/health/health.ts'
-import {
-  connected as link,
-  sampleNode,
-  sampleService,
-  sampleTask,
-} from '../../../../testing/state/samples.ts'
-import { openMemoryDatabase } from '../../../core/store/database.ts'
+import type { BrokenRoute, NetworkTest } from '#shared/model/setup/networkTest.ts'
+import { emptyClusterState, type ClusterState } from '#core/state/clusterState.ts'
+import { meshResult, overlayTestWith } from '#testing/shared/meshSamples.ts'
+import { clusterHealth } from '#core/state/health/health.ts'
+import { connected as link, sampleNode, sampleService, sampleTask } from '#testing/state/samples.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
 import { createNetworkTestStore, type NetworkTestStore } from './networkTestStore.ts'
 import { NetworkMonitor } from './networkMonitor.ts'
 

@@ -1,10 +1,10 @@
 // Runs network tests between nodes, on a schedule and on demand. If several Swarmdeck processes share a
 // database, only one of them runs the scheduled tests. Every process reads the results. Routes that have
 // failed repeatedly are reported as cluster health problems.
-import { byName } from '../../../../shared/text/naturalSort.ts'
-import { isLive } from '../../../../shared/model/connection.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Remedy } from '../../../../shared/model/setup/machineCheck.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import { isLive } from '#shared/model/connection.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Remedy } from '#shared/model/setup/machineCheck.ts'
 import {
   CONFIRM_AFTER_TESTS,
   type AdvertisedAddress,
@@ -12,15 +12,15 @@ import {
   type NetworkState,
   type NetworkTest,
   type OverlayTest,
-} from '../../../../shared/model/setup/networkTest.ts'
-import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
-import type { Log } from '../../../core/deps.ts'
-import type { NodeConnections } from '../../../core/nodeConnections/nodeConnections.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { pollChanges } from '../../../core/jobs/watchChanges.ts'
-import { startPeriodicJob } from '../../../core/jobs/periodicJob.ts'
+} from '#shared/model/setup/networkTest.ts'
+import { getNodeAddress, type SwarmNode } from '#shared/model/swarm/node.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { DEFAULT_DATA_PATH_PORT } from '#shared/model/swarm/swarm.ts'
+import type { Log } from '#core/deps.ts'
+import type { NodeConnections } from '#core/nodeConnections/nodeConnections.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { pollChanges } from '#core/jobs/watchChanges.ts'
+import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
 import type { StoredNetworkState, NetworkTestStore } from './networkTestStore.ts'
 import { runDemoNetworkTest } from './demoNetworkTest.ts'
 import { runNetworkTest, selectInconclusive, type NetworkTestOptions } from './runNetworkTest.ts'

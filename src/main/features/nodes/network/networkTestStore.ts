@@ -13,8 +13,8 @@ import {
   type NetworkState,
   type NetworkTest,
   type OverlayTest,
-} from '../../../../shared/model/setup/networkTest.ts'
-import { withStoreErrors } from '../../../core/store/database.ts'
+} from '#shared/model/setup/networkTest.ts'
+import { withStoreErrors } from '#core/store/database.ts'
 
 export type StoredNetworkState = Omit<NetworkState, 'running' | 'earlier'> & { readonly changedAt: string }
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { BrokenRoute } from '../../../../shared/model/setup/networkTest.ts'
-import { stub } from '../../../../testing/stub.ts'
+import type { BrokenRoute } from '#shared/model/setup/networkTest.ts'
+import { stub } from '#testing/stub.ts'
 import { hasUnknownBlocker } from './openPortAction.ts'
 
 it.each<[string, Partial<BrokenRoute>, boolean]>([

@@ -1,12 +1,12 @@
 // Opens a swarm port in a node's firewall, using the commands that the latest network test suggested. Then
 // runs the network test again.
-import { AppError } from '../../../../shared/errors.ts'
-import type { BrokenRoute } from '../../../../shared/model/setup/networkTest.ts'
-import type { Remedy } from '../../../../shared/model/setup/machineCheck.ts'
-import { consequence } from '../../../core/actions/previewText.ts'
-import { defineAction, type ActionContext } from '../../../core/actions/defineAction.ts'
-import { runSteps, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
-import { getNode } from '../../../core/state/read/nodes.ts'
+import { AppError } from '#shared/errors.ts'
+import type { BrokenRoute } from '#shared/model/setup/networkTest.ts'
+import type { Remedy } from '#shared/model/setup/machineCheck.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import { defineAction, type ActionContext } from '#core/actions/defineAction.ts'
+import { runSteps, type StepProgress, type Outcome, type Step } from '#core/actions/steps.ts'
+import { getNode } from '#core/state/read/nodes.ts'
 import type { NodeTools } from '../nodeTools.ts'
 
 interface ResolvedFix {

@@ -1,5 +1,5 @@
 import { beforeAll, expect, it } from 'vitest'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 import type { Prober } from './prober.ts'
 import { probeRoutes, toBatches, type NetworkRoute } from './probeRoutes.ts'
 

@@ -4,7 +4,7 @@
 // more packets.
 import type { Traffic } from '../../firewall/index.ts'
 import type { Prober } from './prober.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 
 export interface NetworkRoute extends Traffic {
   /** `from` and `to` are node IDs. */

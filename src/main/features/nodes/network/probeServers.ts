@@ -1,9 +1,9 @@
 // Tests connectivity between servers before they form or join a swarm. No listener is started; the receiver's
 // kernel counters show whether a packet or connection arrived.
-import { isLanAddress } from '../../../../shared/network/addresses.ts'
-import type { ReachPort, ReachProbe, Remedy } from '../../../../shared/model/setup/machineCheck.ts'
-import type { MachineFacts } from '../../../../shared/model/setup/setup.ts'
-import type { Host } from '../../../core/hosts/host.ts'
+import { isLanAddress } from '#shared/network/addresses.ts'
+import type { ReachPort, ReachProbe, Remedy } from '#shared/model/setup/machineCheck.ts'
+import type { MachineFacts } from '#shared/model/setup/setup.ts'
+import type { Host } from '#core/hosts/host.ts'
 import type { PacketLossCause } from './explainPacketLoss.ts'
 import { diagnoseRoutes } from './diagnoseRoutes.ts'
 import { restrictionChain, buildServerFix, swarmPorts } from '../../firewall/index.ts'

@@ -1,8 +1,8 @@
 // Runs a small shell script on a node for network tests. On request, the script counts incoming UDP packets,
 // sends packets or opens TCP connections. It needs neither root nor a container, but sending requires bash or
 // Python 3. Sending ESP packets instead of UDP packets requires both root and Python 3.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Host } from '../../../core/hosts/host.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Host } from '#core/hosts/host.ts'
 
 /** The script prints this line after it has finished each command. */
 const END_MARKER = 'done'

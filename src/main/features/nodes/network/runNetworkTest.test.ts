@@ -1,9 +1,9 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import type { NetworkTest } from '../../../../shared/model/setup/networkTest.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { bodiesByPath, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import type { Host, Shell } from '../../../core/hosts/host.ts'
+import type { NetworkTest } from '#shared/model/setup/networkTest.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { bodiesByPath, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import type { Host, Shell } from '#core/hosts/host.ts'
 import { runNetworkTest } from './runNetworkTest.ts'
 
 beforeAll(startFastClock)

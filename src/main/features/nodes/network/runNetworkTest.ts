@@ -1,12 +1,12 @@
 // Runs one network test: chooses the routes, probes them and explains the failures.
-import { reachPort, type ReachPort } from '../../../../shared/model/setup/machineCheck.ts'
+import { reachPort, type ReachPort } from '#shared/model/setup/machineCheck.ts'
 import {
   getRouteState,
   type BrokenRoute,
   type NetworkNode,
   type NetworkTest,
-} from '../../../../shared/model/setup/networkTest.ts'
-import type { Host } from '../../../core/hosts/host.ts'
+} from '#shared/model/setup/networkTest.ts'
+import type { Host } from '#core/hosts/host.ts'
 import type { PacketLossCause } from './explainPacketLoss.ts'
 import { confirmMove, refreshAdvertisedAddress } from './advertisedAddresses.ts'
 import { diagnoseRoutes } from './diagnoseRoutes.ts'

@@ -1,8 +1,8 @@
 // Connects to each node in a network test and starts its probe script.
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { Semaphore } from '../../../core/jobs/semaphore.ts'
-import { toAppError } from '../../../core/docker/toAppError.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
 import { startProber, type Prober } from './prober.ts'
 
 export interface StartedProbers {

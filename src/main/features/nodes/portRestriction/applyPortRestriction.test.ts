@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { nodeOf } from '../../../../testing/services/swarmFixtures.ts'
-import type { Host } from '../../../core/hosts/host.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { nodeOf } from '#testing/services/swarmFixtures.ts'
+import type { Host } from '#core/hosts/host.ts'
 import { applyPortRestriction } from './applyPortRestriction.ts'
 
 const nodes = [nodeOf('node1'), nodeOf('node2')] as const

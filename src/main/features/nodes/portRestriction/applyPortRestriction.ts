@@ -1,13 +1,13 @@
 // Restricts the swarm ports. New firewall rules are loaded temporarily, and saved only if the nodes can still
 // reach each other.
 import { randomUUID } from 'node:crypto'
-import { AppError } from '../../../../shared/errors.ts'
-import { reachPort } from '../../../../shared/model/setup/machineCheck.ts'
-import { getRouteState, type NetworkTest } from '../../../../shared/model/setup/networkTest.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { formatList, pluralize } from '../../../core/actions/previewText.ts'
-import type { ReportProgress } from '../../../core/actions/withProgress.ts'
+import { AppError } from '#shared/errors.ts'
+import { reachPort } from '#shared/model/setup/machineCheck.ts'
+import { getRouteState, type NetworkTest } from '#shared/model/setup/networkTest.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { formatList, pluralize } from '#core/actions/previewText.ts'
+import type { ReportProgress } from '#core/actions/withProgress.ts'
 import { runDemoNetworkTest } from '../network/demoNetworkTest.ts'
 import { runNetworkTest } from '../network/runNetworkTest.ts'
 import {
@@ -20,7 +20,7 @@ import {
   getTrialSeconds,
   type ScriptCommand,
 } from '../../firewall/index.ts'
-import { getNodeAddress } from '../../../../shared/model/swarm/node.ts'
+import { getNodeAddress } from '#shared/model/swarm/node.ts'
 
 /**
  * Returns a summary for the user. Throws AppError `engine.failed` on failure and `cancelled` if

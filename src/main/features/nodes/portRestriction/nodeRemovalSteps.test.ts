@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { startFirewallSwarm, taggedRule } from '../../../../testing/nodes/fakeFirewallNode.ts'
-import { stub } from '../../../../testing/stub.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
+import { startFirewallSwarm, taggedRule } from '#testing/nodes/fakeFirewallNode.ts'
+import { stub } from '#testing/stub.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
 import { revokeNodeStep } from './nodeRemovalSteps.ts'
 
 const signal = new AbortController().signal

@@ -1,11 +1,11 @@
 // Steps that update the firewall rules for the swarm ports when a node is removed from the swarm.
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { retryRequest } from '../../../core/actions/retryRequest.ts'
-import type { Step } from '../../../core/actions/steps.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { retryRequest } from '#core/actions/retryRequest.ts'
+import type { Step } from '#core/actions/steps.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
 import type { NodeReachability } from '../reachability.ts'
 import type { NodeOperationStatus } from '../drain/drainNode.ts'
 import {

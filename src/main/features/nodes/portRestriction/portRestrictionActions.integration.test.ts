@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { allowedAddress, serverAddress } from '../../../../shared/actions/firewall.ts'
-import type { ActionInput } from '../../../../shared/actions/index.ts'
-import { contract } from '../../../../shared/contract/index.ts'
-import { localClient } from '../../../../shared/rpc/localClient.ts'
-import { testApp } from '../../../../testing/appFixture.ts'
-import { sendRequest, startTestHost } from '../../../../testing/server/webHostFixture.ts'
+import { allowedAddress, serverAddress } from '#shared/actions/firewall.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { contract } from '#shared/contract/index.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { sendRequest, startTestHost } from '#testing/server/webHostFixture.ts'
 
 test('additional addresses stay allowed until they are revoked', async () => {
   const app = await testApp()

@@ -1,8 +1,8 @@
 // Actions that add and remove the firewall rules that let only the swarm's nodes reach the swarm ports.
-import { AppError } from '../../../../shared/errors.ts'
-import { consequence, formatList, pluralize } from '../../../core/actions/previewText.ts'
-import { defineAction } from '../../../core/actions/defineAction.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
+import { AppError } from '#shared/errors.ts'
+import { consequence, formatList, pluralize } from '#core/actions/previewText.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
 import {
   describeFailures,
   isExtraLine,

@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from 'vitest'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { loadsOf } from '../../../../shared/swarm/placement.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { loadsOf } from '#shared/swarm/placement.ts'
 import type { SpecSummary } from '../../services/specSummary.ts'
 import {
   startFakeSwarm,
@@ -9,18 +9,11 @@ import {
   stepStates,
   runSteps,
   leaderAndTwoWorkers,
-} from '../../../../testing/nodes/nodeActionFixture.ts'
+} from '#testing/nodes/nodeActionFixture.ts'
 import { rebalancePreview } from './rebalancePreview.ts'
-import {
-  requirementsOf,
-  byId,
-  factsOf,
-  nodeOf,
-  serviceOf,
-  taskOf,
-} from '../../../../testing/services/swarmFixtures.ts'
-import { rawService, rawTask } from '../../../../testing/engine/swarmObjects.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { requirementsOf, byId, factsOf, nodeOf, serviceOf, taskOf } from '#testing/services/swarmFixtures.ts'
+import { rawService, rawTask } from '#testing/engine/swarmObjects.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

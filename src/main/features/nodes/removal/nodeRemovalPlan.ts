@@ -1,7 +1,7 @@
 // Decides which steps are needed to remove a node, and refuses unsafe removals.
-import { AppError } from '../../../../shared/errors.ts'
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { getNodeAddress, type SwarmNode } from '#shared/model/swarm/node.ts'
 import { simulateDemotion, forcible, guardQuorum } from '../roles/quorum.ts'
 import { isDifferentNode, type NodeReachability } from '../reachability.ts'
 

@@ -1,17 +1,17 @@
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
 import { describeLastActiveNodes } from '../drain/availabilityPreview.ts'
 import { getNodeReference } from '../nodeCommands.ts'
-import { consequence, formatList } from '../../../core/actions/previewText.ts'
-import type { SliceableWork } from '../../../core/jobs/runInSlices.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import type { SliceableWork } from '#core/jobs/runInSlices.ts'
 import { planDrain, type DrainContext } from '../drain/drainPlan.ts'
 import { describeDrain, toPlacementRows } from '../drain/drainEffects.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import { simulateDemotion } from '../roles/quorum.ts'
 import { describeHandover, describeQuorumAfterDemotion } from '../roles/quorumEffects.ts'
 import { isDifferentNode, type NodeReachability } from '../reachability.ts'
 import { planRemoval, type RemoveAction, type RemovePlan, type RemoveContext } from './nodeRemovalPlan.ts'
-import { findRejoinedNode } from '../../../../shared/swarm/nodeIdentity.ts'
+import { findRejoinedNode } from '#shared/swarm/nodeIdentity.ts'
 
 /** Throws the errors of `planRemoval` if the node cannot be removed. */
 export function* nodeRemovalPreview(

@@ -1,16 +1,9 @@
 import { expect, test } from 'vitest'
-import { runToCompletion } from '../../../../testing/runToCompletion.ts'
-import { AppError, type ErrorCode } from '../../../../shared/errors.ts'
+import { runToCompletion } from '#testing/runToCompletion.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
 import type { NodeReachability } from '../reachability.ts'
 import { nodeRemovalPreview } from './nodeRemovalPreview.ts'
-import {
-  requirementsOf,
-  byId,
-  manager,
-  nodeOf,
-  serviceOf,
-  taskOf,
-} from '../../../../testing/services/swarmFixtures.ts'
+import { requirementsOf, byId, manager, nodeOf, serviceOf, taskOf } from '#testing/services/swarmFixtures.ts'
 
 const reached: NodeReachability = { kind: 'reached', address: 'root@10.0.0.13' }
 const missing: NodeReachability = {

@@ -1,8 +1,8 @@
 // Tests removing a node that is reported as down. If Swarmdeck can still reach the node, it makes the node
 // leave the swarm. The node's entry is deleted even if its address now belongs to another server.
 import { beforeAll, expect, test, vi } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import {
   fakeNodeHost,
   startFakeSwarm,
@@ -11,10 +11,10 @@ import {
   stepStates,
   runSteps,
   leaderAndTwoWorkers,
-} from '../../../../testing/nodes/nodeActionFixture.ts'
-import type { FakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
-import { rawNode } from '../../../../testing/engine/swarmObjects.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+} from '#testing/nodes/nodeActionFixture.ts'
+import type { FakeSwarm } from '#testing/engine/fakeSwarm.ts'
+import { rawNode } from '#testing/engine/swarmObjects.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test, vi } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
 import {
   fakeNodeHost,
   startFakeSwarm,
@@ -9,9 +9,9 @@ import {
   stepStates,
   runSteps,
   leaderAndTwoWorkers,
-} from '../../../../testing/nodes/nodeActionFixture.ts'
-import { rawService, rawTask } from '../../../../testing/engine/swarmObjects.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+} from '#testing/nodes/nodeActionFixture.ts'
+import { rawService, rawTask } from '#testing/engine/swarmObjects.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

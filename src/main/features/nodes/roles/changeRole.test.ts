@@ -1,14 +1,14 @@
 import { beforeAll, expect, test } from 'vitest'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import {
   startFakeSwarm,
   threeManagerNodes,
   run,
   leaderAndTwoWorkers,
-} from '../../../../testing/nodes/nodeActionFixture.ts'
-import { rawNode } from '../../../../testing/engine/swarmObjects.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+} from '#testing/nodes/nodeActionFixture.ts'
+import { rawNode } from '#testing/engine/swarmObjects.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

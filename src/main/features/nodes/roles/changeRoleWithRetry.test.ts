@@ -2,8 +2,8 @@
 // log.
 import { afterEach, expect, test, vi } from 'vitest'
 import { changeRoleWithRetry } from './changeRole.ts'
-import { fakeSwarm, type FakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
-import { rawNode } from '../../../../testing/engine/swarmObjects.ts'
+import { fakeSwarm, type FakeSwarm } from '#testing/engine/fakeSwarm.ts'
+import { rawNode } from '#testing/engine/swarmObjects.ts'
 
 let swarm: FakeSwarm | undefined
 afterEach(async () => {

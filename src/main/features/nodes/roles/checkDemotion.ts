@@ -1,13 +1,13 @@
 // Before the leader is demoted, checks that the remaining managers can elect a new one. Each manager is
 // queried directly, because the leader cannot detect a manager that has lost its peer list.
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { isLeaderless } from '../../../core/state/leaderElection.ts'
-import { getNode, listNodes } from '../../../core/state/read/nodes.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { isLeaderless } from '#core/state/leaderElection.ts'
+import { getNode, listNodes } from '#core/state/read/nodes.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { isAvailableManager, simulateDemotion, acceptQuorumRisk } from './quorum.ts'
 import type { RoleAction } from './rolePreview.ts'
 

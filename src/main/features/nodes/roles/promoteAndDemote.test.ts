@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { byId, manager, nodeOf, serviceOf, taskOf } from '../../../../testing/services/swarmFixtures.ts'
+import { byId, manager, nodeOf, serviceOf, taskOf } from '#testing/services/swarmFixtures.ts'
 import type { RoleContext } from './roleEffects.ts'
 import { rolePreview, type RoleAction } from './rolePreview.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { simulateDemotion, guardQuorum, quorumOf, faultToleranceOf } from './quorum.ts'
-import { manager, nodeOf } from '../../../../testing/services/swarmFixtures.ts'
+import { manager, nodeOf } from '#testing/services/swarmFixtures.ts'
 
 const managers = (count: number, down: readonly number[] = []) => [
   ...Array.from({ length: count }, (_, index) =>

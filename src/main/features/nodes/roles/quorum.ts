@@ -1,9 +1,9 @@
 // Computes the quorum before and after a demotion.
-import { AppError } from '../../../../shared/errors.ts'
-import { overrideFix } from '../../../../shared/fix.ts'
-import { majority } from '../../../../shared/swarm/majority.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import { AppError } from '#shared/errors.ts'
+import { overrideFix } from '#shared/fix.ts'
+import { majority } from '#shared/swarm/majority.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { formatList } from '#core/actions/previewText.ts'
 
 export interface Quorum {
   readonly managers: number

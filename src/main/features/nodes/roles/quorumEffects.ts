@@ -1,8 +1,8 @@
 // Describes how a promotion or demotion affects the quorum.
-import { majority } from '../../../../shared/swarm/majority.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
+import { majority } from '#shared/swarm/majority.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
 import { quorumOf, faultToleranceOf, type Demotion, type Quorum } from './quorum.ts'
 
 export function describeQuorumAfterDemotion({

@@ -1,11 +1,11 @@
 // Describes how a role change affects services with a `node.role` constraint.
-import { eligibleNodes, meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { hostPortsOf } from '../../../../shared/swarm/placement.ts'
-import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
+import { eligibleNodes, meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { hostPortsOf } from '#shared/swarm/placement.ts'
+import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
 import { liveTasks } from '../../services/index.ts'
 
 export interface RoleContext {

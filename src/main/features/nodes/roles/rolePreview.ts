@@ -1,10 +1,10 @@
 // Previews how a promotion or demotion affects the quorum and services with role constraints.
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { staleValueError } from '../../services/index.ts'
 import { getNodeCommands } from '../nodeCommands.ts'
-import { consequence, pluralize } from '../../../core/actions/previewText.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
+import { consequence, pluralize } from '#core/actions/previewText.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import { simulateDemotion, guardQuorum, quorumOf } from './quorum.ts'
 import {
   describeQuorumAfterPromotion,

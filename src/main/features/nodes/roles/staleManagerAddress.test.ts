@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { manager, nodeOf } from '../../../../testing/services/swarmFixtures.ts'
-import { compareRaftAddress } from '../../../core/state/staleRaftAddress.ts'
+import { manager, nodeOf } from '#testing/services/swarmFixtures.ts'
+import { compareRaftAddress } from '#core/state/staleRaftAddress.ts'
 import { assertNoStaleAddress } from './staleManagerAddress.ts'
 
 const managerAt = (address: string) =>

@@ -1,16 +1,16 @@
 // A manager's address is stored in the Raft state. If the swarm is restored on a server with a different
 // address, Docker still tells new managers to connect to the old address. Adding a manager would then break
 // the quorum. This module detects the stale address before a manager is added.
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { acceptQuorumRisk } from './quorum.ts'
-import type { OldAddress } from '../../../../shared/model/swarm/swarm.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
-import { compareRaftAddress } from '../../../core/state/staleRaftAddress.ts'
+import type { OldAddress } from '#shared/model/swarm/swarm.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { hostOf } from '#core/docker/membership/savedSwarmAddresses.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
+import { compareRaftAddress } from '#core/state/staleRaftAddress.ts'
 import { readAdvertisedAddress } from '../network/advertisedAddresses.ts'
 
 const NODE_TIMEOUT_MS = 5000

@@ -1,11 +1,11 @@
 // Waits for new or restarted managers to catch up with the Raft log. Demoting the leader any earlier can
 // leave the swarm without a quorum.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { readManagerTime } from '../../../core/state/read/readManagerClock.ts'
-import { retryDuringElection } from '../../../core/state/leaderElection.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readManagerTime } from '#core/state/read/readManagerClock.ts'
+import { retryDuringElection } from '#core/state/leaderElection.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
 
 /**
  * How long a manager may need to replay the Raft log. The log has up to 10,000 entries, and a manager

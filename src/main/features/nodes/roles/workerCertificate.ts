@@ -1,10 +1,10 @@
 // A demoted node leaves the Raft cluster, and stops reporting that it is a manager, several seconds before it
 // gets its worker certificate. Docker's API does not show the certificate, so it is read from the node's disk.
 import { X509Certificate } from 'node:crypto'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { readCertificateFile } from '../../../core/nodeConnections/nodeCertificate.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { readDockerRootDir } from '#core/docker/readDockerRootDir.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { readCertificateFile } from '#core/nodeConnections/nodeCertificate.ts'
 
 const READ_TIMEOUT_MS = 15_000
 

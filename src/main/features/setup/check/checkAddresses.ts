@@ -1,10 +1,10 @@
 // Finds changed addresses and cloned servers before servers are added to an existing swarm.
-import { explainLoopbackAddress } from '../../../../shared/network/loopbackAddress.ts'
-import type { MachineFinding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
-import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { hostOf, portOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import type { Host } from '../../../core/hosts/host.ts'
+import { explainLoopbackAddress } from '#shared/network/loopbackAddress.ts'
+import type { MachineFinding, MachineCheck, MachineFacts } from '#shared/model/setup/setup.ts'
+import { getNodeAddress, type SwarmNode } from '#shared/model/swarm/node.ts'
+import { hostOf, portOf } from '#core/docker/membership/savedSwarmAddresses.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import type { Host } from '#core/hosts/host.ts'
 import {
   describeAddressFix,
   findLostAddress,
@@ -12,10 +12,10 @@ import {
   isPortOpen,
   isSameNetwork,
   listAddressCommands,
-} from '../../../core/hosts/lostAddress.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { lacksOverlays } from '../../../core/state/overlayCheck.ts'
-import { areManagersUnknown, findOldRaftAddress } from '../../../core/state/staleRaftAddress.ts'
+} from '#core/hosts/lostAddress.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { lacksOverlays } from '#core/state/overlayCheck.ts'
+import { areManagersUnknown, findOldRaftAddress } from '#core/state/staleRaftAddress.ts'
 import { compareMachines } from '../probe/compareServers.ts'
 import { blocking, warning } from '../probe/findings/finding.ts'
 import { leaveRemedy } from '../probe/findings/swarmMembership.ts'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { eventually } from '../../../../testing/lab/eventually.ts'
-import { fakeProbes, healthyFacts } from '../../../../testing/setup/probesFixture.ts'
-import { startWithSwarm, createDraft, createSetupEnv } from '../../../../testing/setup/appFixture.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { fakeProbes, healthyFacts } from '#testing/setup/probesFixture.ts'
+import { startWithSwarm, createDraft, createSetupEnv } from '#testing/setup/appFixture.ts'
 
 it('picks an address on the existing nodes’ network for a new server, even if Swarmdeck cannot connect to those nodes', async () => {
   const env = await createSetupEnv(2)

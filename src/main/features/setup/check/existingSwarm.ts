@@ -1,15 +1,15 @@
 // Reads the existing swarm and its nodes, so that new servers can be tested against them.
-import type { MachineFinding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
-import { DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
-import type { ClusterInfo } from '../../../../shared/state/cluster.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { readClusterInfo } from '../../../core/state/read/clusterInfo.ts'
-import { listNetworks } from '../../../core/state/read/networks.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
+import type { MachineFinding, MachineCheck, MachineFacts } from '#shared/model/setup/setup.ts'
+import { DEFAULT_DATA_PATH_PORT } from '#shared/model/swarm/swarm.ts'
+import type { ClusterInfo } from '#shared/state/cluster.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { readClusterInfo } from '#core/state/read/clusterInfo.ts'
+import { listNetworks } from '#core/state/read/networks.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
 import type { ComparisonContext, Probes } from '../probe/probes.ts'
 import type { PoolOptions } from '../addressPools.ts'
-import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { getNodeAddress, type SwarmNode } from '#shared/model/swarm/node.ts'
 
 /** A node that is already in the swarm. */
 export interface Member {

@@ -1,17 +1,17 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
-import { eventually } from '../../../../testing/lab/eventually.ts'
-import { fakeProbes, healthyFacts } from '../../../../testing/setup/probesFixture.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Host } from '#core/hosts/host.ts'
+import type { FakeMachines } from '#testing/engine/fakeMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { fakeProbes, healthyFacts } from '#testing/setup/probesFixture.ts'
 import {
   createCheckedDraft,
   createDraft,
   createSetupEnv,
   sharedLoginMachine,
   type SetupTestEnv,
-} from '../../../../testing/setup/appFixture.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+} from '#testing/setup/appFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -1,8 +1,8 @@
 // Checks all servers in parallel, then runs the checks that compare servers. The results are not saved.
-import { AppError } from '../../../../shared/errors.ts'
-import type { MachineFinding, MachineCheck, ReachProbe } from '../../../../shared/model/setup/setup.ts'
-import { toAppError } from '../../../core/docker/toAppError.ts'
-import { Semaphore } from '../../../core/jobs/semaphore.ts'
+import { AppError } from '#shared/errors.ts'
+import type { MachineFinding, MachineCheck, ReachProbe } from '#shared/model/setup/setup.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
 import { connectivityFindings } from '../connectivityFindings.ts'
 import { toMemberCheck } from './existingSwarm.ts'
 import { MultiServerChecker, type CrossCheckerDeps } from './multiServerChecker.ts'

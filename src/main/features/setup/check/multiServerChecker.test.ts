@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import type { MachineFinding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
-import { swarmOptions } from '../../../../shared/model/setup/setup.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { fakeProbes, healthyFacts } from '../../../../testing/setup/probesFixture.ts'
-import { stub } from '../../../../testing/stub.ts'
+import type { MachineFinding, MachineCheck, MachineFacts } from '#shared/model/setup/setup.ts'
+import { swarmOptions } from '#shared/model/setup/setup.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { fakeProbes, healthyFacts } from '#testing/setup/probesFixture.ts'
+import { stub } from '#testing/stub.ts'
 import { MultiServerChecker } from './multiServerChecker.ts'
 
 const states: ReadonlyArray<MachineFacts['swarm']['state']> = ['inactive', 'pending', 'active']

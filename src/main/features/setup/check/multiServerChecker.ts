@@ -1,15 +1,15 @@
 // Runs the checks that involve several servers: cloned servers, clock skew, swarm membership and
 // connectivity.
-import { AppError } from '../../../../shared/errors.ts'
-import type { MachineFinding, MachineCheck, ReachProbe } from '../../../../shared/model/setup/setup.ts'
-import type { Log } from '../../../core/deps.ts'
-import { toAppError } from '../../../core/docker/toAppError.ts'
-import type { Host } from '../../../core/hosts/host.ts'
+import { AppError } from '#shared/errors.ts'
+import type { MachineFinding, MachineCheck, ReachProbe } from '#shared/model/setup/setup.ts'
+import type { Log } from '#core/deps.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import type { Host } from '#core/hosts/host.ts'
 import type { Probes } from '../probe/probes.ts'
 import type { ProbeServer } from '../../nodes/index.ts'
 import type { RunSpec } from '../setupDocument.ts'
 import { memberId, type ExistingSwarm, type Member } from './existingSwarm.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 
 export interface CheckContext {
   readonly machineIds: readonly string[]

@@ -1,11 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import type { MachineFinding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineCheck, MachineFacts } from '#shared/model/setup/setup.ts'
 import { compareMachines } from './compareServers.ts'
-import {
-  respondingEngine,
-  loadInspection,
-  type EngineOptions,
-} from '../../../../testing/setup/inspectionFixture.ts'
+import { respondingEngine, loadInspection, type EngineOptions } from '#testing/setup/inspectionFixture.ts'
 import { findingsOf } from './machine/inspectMachine.ts'
 import type { ComparisonContext } from './probes.ts'
 

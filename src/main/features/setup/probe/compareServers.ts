@@ -1,6 +1,6 @@
 // Finds problems by comparing servers with each other. The comparison is idempotent.
-import type { MachineFinding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
-import { describeEncryptionConflict } from '../../../core/docker/engineBugs.ts'
+import type { MachineFinding, MachineCheck, MachineFacts } from '#shared/model/setup/setup.ts'
+import { describeEncryptionConflict } from '#core/docker/engineBugs.ts'
 import { clockFinding, findReferenceClock } from './findings/clock.ts'
 import { formatSystem } from './findings/login.ts'
 import { formatDockerVersion } from './findings/docker.ts'
@@ -10,7 +10,7 @@ import { identityFinding } from './findings/duplicateServers.ts'
 import { hostnameFinding, mtuFinding, renameRemedy } from './findings/network.ts'
 import { swarmFinding, extractSwarmError } from './findings/swarmMembership.ts'
 import type { ComparisonContext } from './probes.ts'
-import { compareVersions } from '../../../../shared/util/compareVersions.ts'
+import { compareVersions } from '#shared/util/compareVersions.ts'
 
 /** A server that was inspected successfully. */
 export interface Peer extends RemedyTarget {

@@ -1,11 +1,6 @@
 // The checks that run before a setup changes anything. They leave nothing behind on the servers.
-import type {
-  MachineFinding,
-  MachineCheck,
-  MachineFacts,
-  ReachProbe,
-} from '../../../../shared/model/setup/setup.ts'
-import type { Host } from '../../../core/hosts/host.ts'
+import type { MachineFinding, MachineCheck, MachineFacts, ReachProbe } from '#shared/model/setup/setup.ts'
+import type { Host } from '#core/hosts/host.ts'
 import type { ProbeServer } from '../../nodes/index.ts'
 
 export interface InspectionResult {

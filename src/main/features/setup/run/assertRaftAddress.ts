@@ -1,9 +1,9 @@
-import { AppError } from '../../../../shared/errors.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
-import { findOldRaftAddress } from '../../../core/state/staleRaftAddress.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { hostOf } from '#core/docker/membership/savedSwarmAddresses.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
+import { findOldRaftAddress } from '#core/state/staleRaftAddress.ts'
 
 /** Call this before restarting Docker on a worker, which then connects only to the managers' Raft addresses. */
 export async function assertRaftAddress(manager: Engine, signal: AbortSignal): Promise<void> {

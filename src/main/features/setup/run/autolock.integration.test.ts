@@ -3,11 +3,11 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
-import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
-import { swarmOptions } from '../../../../shared/model/setup/setup.ts'
-import { restartingShell } from '../../../../testing/cluster/dockerRestartFixture.ts'
-import { owners } from '../../../core/store/secrets.ts'
-import type { FakeMachine } from '../../../../testing/engine/fakeSwarmJoinApi.ts'
+import { errorResponse } from '#testing/engine/fakeEngine.ts'
+import { swarmOptions } from '#shared/model/setup/setup.ts'
+import { restartingShell } from '#testing/cluster/dockerRestartFixture.ts'
+import { owners } from '#core/store/secrets.ts'
+import type { FakeMachine } from '#testing/engine/fakeSwarmJoinApi.ts'
 import {
   startWithSwarm,
   createCheckedDraft,
@@ -17,9 +17,9 @@ import {
   undoSetup,
   type FakeSetupApp,
   type SetupTestEnv,
-} from '../../../../testing/setup/appFixture.ts'
-import { restartLocked, matchCertificate } from '../../../../testing/setup/autolockFixture.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+} from '#testing/setup/appFixture.ts'
+import { restartLocked, matchCertificate } from '#testing/setup/autolockFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -2,8 +2,8 @@
 // locked manager can neither rejoin automatically nor force a new cluster (moby/moby#36852).
 // The user has not seen the unlock key yet, so the key is stored encrypted until the setup is deleted or
 // undone.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import {
   changeSwarm,
   isAutolocked,
@@ -12,14 +12,14 @@ import {
   readUnlockKey,
   waitForMembership,
 } from '../../cluster/index.ts'
-import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { retryIfStalled, isLeaderless } from '../../../core/state/leaderElection.ts'
+import type { SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import { retryIfStalled, isLeaderless } from '#core/state/leaderElection.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { identifyLockedSwarm } from './identifyLockedSwarm.ts'
 import { selectManager, managerEngines } from './selectManager.ts'
 import { assertUnlocked } from './swarmOwnership.ts'
 import type { RunContext, StepHandler } from './stepHandler.ts'
-import { abortAfter, runWithTimeout } from '../../../../shared/util/withTimeout.ts'
+import { abortAfter, runWithTimeout } from '#shared/util/withTimeout.ts'
 
 const REQUEST_TIMEOUT_MS = 30_000
 /** Timeout for a manager to find the leader after it is unlocked. */

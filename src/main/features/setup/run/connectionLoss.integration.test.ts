@@ -1,9 +1,9 @@
 // Simulates this computer going offline during a setup. All servers become unreachable at once and later
 // recover.
 import { beforeAll, expect, it } from 'vitest'
-import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
-import { createCheckedDraft, createSetupEnv, runSetup } from '../../../../testing/setup/appFixture.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import type { FakeMachines } from '#testing/engine/fakeMachines.ts'
+import { createCheckedDraft, createSetupEnv, runSetup } from '#testing/setup/appFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

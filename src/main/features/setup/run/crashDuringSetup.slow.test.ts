@@ -1,7 +1,7 @@
 // Kills Swarmdeck at each write operation during a setup, using simulated servers.
 import { describe, expect, it } from 'vitest'
-import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
-import { eventually } from '../../../../testing/lab/eventually.ts'
+import type { FakeMachines } from '#testing/engine/fakeMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   createCheckedDraft,
   createSetupEnv,
@@ -10,7 +10,7 @@ import {
   type CrashPoint,
   type RunResult,
   type FakeSetupApp,
-} from '../../../../testing/setup/appFixture.ts'
+} from '#testing/setup/appFixture.ts'
 
 const names = ['m1', 'm2', 'm3']
 

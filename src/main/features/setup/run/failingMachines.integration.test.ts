@@ -1,8 +1,8 @@
 // Servers that fail, go down or join another swarm during a run.
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
-import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
-import { eventually } from '../../../../testing/lab/eventually.ts'
+import { errorResponse } from '#testing/engine/fakeEngine.ts'
+import type { FakeMachines } from '#testing/engine/fakeMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   createCheckedDraft,
   createSetupEnv,
@@ -11,8 +11,8 @@ import {
   undoSetup,
   type RunResult,
   type FakeSetupApp,
-} from '../../../../testing/setup/appFixture.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+} from '#testing/setup/appFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { fakeFirewallNode } from '../../../../testing/nodes/fakeFirewallNode.ts'
-import { stub } from '../../../../testing/stub.ts'
+import { fakeFirewallNode } from '#testing/nodes/fakeFirewallNode.ts'
+import { stub } from '#testing/stub.ts'
 import { formatRestartWarnings } from '../restartWarnings.ts'
 import { addSwarmRules } from './firewall.ts'
 import type { RunContext } from './stepHandler.ts'

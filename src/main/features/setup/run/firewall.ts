@@ -1,10 +1,10 @@
 // The setup steps that add, update and remove the firewall rules for the swarm ports.
-import { AppError } from '../../../../shared/errors.ts'
-import { DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
-import { pluralize } from '../../../core/actions/previewText.ts'
-import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'
-import { readClusterInfo } from '../../../core/state/read/clusterInfo.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
+import { AppError } from '#shared/errors.ts'
+import { DEFAULT_DATA_PATH_PORT } from '#shared/model/swarm/swarm.ts'
+import { pluralize } from '#core/actions/previewText.ts'
+import { readServerAddresses } from '#core/hosts/serverAddresses.ts'
+import { readClusterInfo } from '#core/state/read/clusterInfo.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
 import { applyPortRestriction } from '../../nodes/index.ts'
 import {
   applySwarmRules,

@@ -1,8 +1,8 @@
 // A locked daemon does not report its swarm ID, so this module reads the ID from the node certificate. The
 // setup forces a server to leave a swarm only if that ID matches the target swarm.
-import { AppError } from '../../../../shared/errors.ts'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
+import { AppError } from '#shared/errors.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { readDockerRootDir } from '#core/docker/readDockerRootDir.ts'
 import { parseInspectionOutput } from '../probe/machine/parseInspectionOutput.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import type { RunContext } from './stepHandler.ts'

@@ -1,5 +1,5 @@
 // Creates the swarm on its first manager.
-import { initSwarm, leaveSwarm, readMembership } from '../../../core/docker/membership/swarmMembership.ts'
+import { initSwarm, leaveSwarm, readMembership } from '#core/docker/membership/swarmMembership.ts'
 import { poolsOf, setupLabel } from '../plan.ts'
 import {
   isPartiallyCreated,

@@ -1,13 +1,13 @@
 // Joins a server as a manager or worker and waits until it is ready.
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import {
   joinSwarm,
   leaveSwarm,
   readMembership,
   type SwarmMembership,
-} from '../../../core/docker/membership/swarmMembership.ts'
+} from '#core/docker/membership/swarmMembership.ts'
 import { changeNode } from '../../nodes/index.ts'
 import type { MachineSpec, RunSpec } from '../setupDocument.ts'
 import { readJoinParams, type JoinParams } from './joinParams.ts'
@@ -15,7 +15,7 @@ import { selectManager } from './selectManager.ts'
 import { removeNode, listNodesWithRetry, setRole, waitForNodes } from './nodeOperations.ts'
 import { isInTargetSwarm, canForceLeave, otherSwarmError, assertUnlocked } from './swarmOwnership.ts'
 import { type RunContext, engineOf, machineOf, type StepHandler } from './stepHandler.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
 
 /**
  * The same timeout as in the Docker CLI. The daemon returns from a join request after at most 20 s, but it

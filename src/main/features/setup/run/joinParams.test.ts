@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { sampleNode } from '../../../../testing/state/samples.ts'
+import { sampleNode } from '#testing/state/samples.ts'
 import { managerAddresses } from './joinParams.ts'
 
 test.each([

@@ -1,13 +1,13 @@
 // Reads the current join token and manager addresses.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import {
   readJoinToken,
   readMembership,
   type SwarmMembership,
-} from '../../../core/docker/membership/swarmMembership.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
-import { hostOf, joinHostPort, portOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
+} from '#core/docker/membership/swarmMembership.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
+import { hostOf, joinHostPort, portOf } from '#core/docker/membership/savedSwarmAddresses.ts'
 import { waitForNewManagers, compareRaftAddress } from '../../nodes/index.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { recoverPartialJoin } from './recoverPartialJoin.ts'

@@ -1,6 +1,6 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
-import { eventually } from '../../../../testing/lab/eventually.ts'
+import { errorResponse } from '#testing/engine/fakeEngine.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   startWithSwarm,
   caller,
@@ -12,8 +12,8 @@ import {
   findStep,
   undoSetup,
   type SetupTestEnv,
-} from '../../../../testing/setup/appFixture.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+} from '#testing/setup/appFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

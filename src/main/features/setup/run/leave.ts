@@ -1,9 +1,5 @@
-import { AppError } from '../../../../shared/errors.ts'
-import {
-  leaveSwarm,
-  readMembership,
-  type SwarmMembership,
-} from '../../../core/docker/membership/swarmMembership.ts'
+import { AppError } from '#shared/errors.ts'
+import { leaveSwarm, readMembership, type SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { identifyLockedSwarm } from './identifyLockedSwarm.ts'
 import { canForceLeave, assertUnlocked } from './swarmOwnership.ts'

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
-import { machineEndpoint } from '../../../../shared/model/setup/setup.ts'
-import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
-import { eventually } from '../../../../testing/lab/eventually.ts'
+import { errorResponse } from '#testing/engine/fakeEngine.ts'
+import { machineEndpoint } from '#shared/model/setup/setup.ts'
+import type { FakeMachines } from '#testing/engine/fakeMachines.ts'
+import { eventually } from '#testing/lab/eventually.ts'
 import {
   caller,
   createCheckedDraft,
@@ -13,7 +13,7 @@ import {
   undoSetup,
   type FakeSetupApp,
   type SetupTestEnv,
-} from '../../../../testing/setup/appFixture.ts'
+} from '#testing/setup/appFixture.ts'
 
 const names = ['m1', 'm2', 'm3', 'm4']
 const allNodes = ['m1 manager', 'm2 manager', 'm3 manager', 'm4 worker']

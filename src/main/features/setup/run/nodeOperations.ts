@@ -1,13 +1,13 @@
 // Helpers that wait for, demote and remove swarm nodes through a manager.
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { deleteNode } from '../../../core/docker/api/nodes.ts'
-import { orNull } from '../../../core/docker/notFound.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { deleteNode } from '#core/docker/api/nodes.ts'
+import { orNull } from '#core/docker/notFound.ts'
 import { changeNode, waitForManagers } from '../../nodes/index.ts'
-import { retryDuringElection } from '../../../core/state/leaderElection.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import { retryDuringElection } from '#core/state/leaderElection.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
 
 const POLL_INTERVAL_MS = 200
 const RETRY_TIMEOUT_MS = 20_000

@@ -1,10 +1,10 @@
 // Runs the final check before the setup changes the swarm. Docker must respond on every server, and no
 // server may be in another swarm.
-import { AppError } from '../../../../shared/errors.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { readMembership, type SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
+import { AppError } from '#shared/errors.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readMembership, type SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import { listNodes } from '#core/state/read/nodes.ts'
 import { compareRaftAddress, assertNoStaleAddress } from '../../nodes/index.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { unlockMachine } from './autolock.ts'

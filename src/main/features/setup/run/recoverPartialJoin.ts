@@ -1,15 +1,15 @@
 // Recovers quorum after the second manager of a new swarm was interrupted while joining. The first manager
 // may still count the second as a Raft member (seen with Docker 20.10), and then cannot elect a leader
 // alone. The only fix is `docker swarm init --force-new-cluster`.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { startNewCluster, waitForLeadership } from '../../cluster/index.ts'
-import { isLeaderless } from '../../../core/state/leaderElection.ts'
+import { isLeaderless } from '#core/state/leaderElection.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { joinedManagers } from './selectManager.ts'
 import { listNodesWithRetry, removeNode } from './nodeOperations.ts'
 import type { RunContext } from './stepHandler.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
 
 const POLL_INTERVAL_MS = 1000
 

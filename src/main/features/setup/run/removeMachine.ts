@@ -1,7 +1,7 @@
 // The steps that undo a setup by removing the servers that it added.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { watchDrain } from '../../../core/actions/watchDrain.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { watchDrain } from '#core/actions/watchDrain.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { changeNode, removeTestServices } from '../../nodes/index.ts'
 import { assertSwarmUnused } from './assertSwarmUnused.ts'
 import { leave } from './leave.ts'
@@ -9,7 +9,7 @@ import { readNodeId } from './skipMachine.ts'
 import { selectManager } from './selectManager.ts'
 import { demote, listNodesWithRetry, removeNode } from './nodeOperations.ts'
 import { machineOf, type RunContext, type StepHandler } from './stepHandler.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
 
 /**
  * Removes a server from the swarm. If the setup created the swarm, the server only has to leave. If the swarm

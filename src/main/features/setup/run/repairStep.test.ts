@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { createSandboxHost } from '../../../../testing/docker/sandboxHost.ts'
-import { stub } from '../../../../testing/stub.ts'
+import { createSandboxHost } from '#testing/docker/sandboxHost.ts'
+import { stub } from '#testing/stub.ts'
 import { repairsOf } from '../automaticFixes.ts'
 import { clockFinding } from '../probe/findings/clock.ts'
 import { formatRestartWarnings } from '../restartWarnings.ts'

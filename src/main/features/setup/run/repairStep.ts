@@ -1,6 +1,6 @@
 // The setup step that applies a selected fix to one server, for example by installing Docker.
-import { AppError } from '../../../../shared/errors.ts'
-import type { MachineFacts, Repair } from '../../../../shared/model/setup/setup.ts'
+import { AppError } from '#shared/errors.ts'
+import type { MachineFacts, Repair } from '#shared/model/setup/setup.ts'
 import { memberNodeId } from '../check/existingSwarm.ts'
 import { setRestartWarning } from '../restartWarnings.ts'
 import type { StepHandler } from './stepHandler.ts'

@@ -1,20 +1,16 @@
 // Restarts Docker on servers whose overlay networking is broken. A restart is the only fix.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { TASK_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import { DockerRestartJob } from '../../../core/dockerRestart/dockerRestartJob.ts'
-import {
-  inspectRaftNode,
-  requireDockerService,
-  type RaftNodeInfo,
-} from '../../../core/dockerRestart/inspectNode.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { TASK_ID_LABEL } from '#shared/util/dockerLabels.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import { DockerRestartJob } from '#core/dockerRestart/dockerRestartJob.ts'
+import { inspectRaftNode, requireDockerService, type RaftNodeInfo } from '#core/dockerRestart/inspectNode.ts'
 import { readUnlockKey, restart } from '../../cluster/index.ts'
-import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
-import { lacksOverlays, MAX_DOCKER_RESTARTS } from '../../../core/state/overlayCheck.ts'
-import { parseRecord } from '../../../core/docker/fieldSchemas.ts'
-import { listContainers } from '../../../core/docker/api/containers.ts'
+import { readDockerRootDir } from '#core/docker/readDockerRootDir.ts'
+import { lacksOverlays, MAX_DOCKER_RESTARTS } from '#core/state/overlayCheck.ts'
+import { parseRecord } from '#core/docker/fieldSchemas.ts'
+import { listContainers } from '#core/docker/api/containers.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { waitForRejoin, withoutAutolock } from './autolock.ts'
 import { selectManager } from './selectManager.ts'

@@ -1,11 +1,11 @@
 // Picks the manager that receives the setup's Docker API requests. An existing swarm uses the manager that
 // Swarmdeck is connected to. A new swarm uses the first manager that responds.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { pingEngine } from '../../../core/docker/api/system.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { pingEngine } from '#core/docker/api/system.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
 import type { RunContext } from './stepHandler.ts'
-import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
+import { runWithTimeout } from '#shared/util/withTimeout.ts'
 
 const PING_TIMEOUT_MS = 5000
 

@@ -1,8 +1,8 @@
 // Continues a setup without one of its servers, whether or not that server is reachable.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { isLeaderless } from '../../../core/state/leaderElection.ts'
-import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { isLeaderless } from '#core/state/leaderElection.ts'
+import { readMembership } from '#core/docker/membership/swarmMembership.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { recoverPartialJoin, findNodeEntries } from './recoverPartialJoin.ts'
 import { revokeSkippedServer } from './firewall.ts'

@@ -1,17 +1,17 @@
 // Defines a setup step and runs it with a timeout and retries.
-import { AppError } from '../../../../shared/errors.ts'
-import { withProgress, type ReportProgress } from '../../../core/actions/withProgress.ts'
-import type { Outcome, Step } from '../../../core/actions/steps.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { toAppError } from '../../../core/docker/toAppError.ts'
-import { isLeaderless } from '../../../core/state/leaderElection.ts'
-import type { OverlayTest } from '../../../../shared/model/setup/networkTest.ts'
-import type { Repair } from '../../../../shared/model/setup/setup.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import { withProgress, type ReportProgress } from '#core/actions/withProgress.ts'
+import type { Outcome, Step } from '#core/actions/steps.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import { isLeaderless } from '#core/state/leaderElection.ts'
+import type { OverlayTest } from '#shared/model/setup/networkTest.ts'
+import type { Repair } from '#shared/model/setup/setup.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 import type { PlannedStep } from '../plan.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
-import { retry } from '../../../core/jobs/waitUntil.ts'
+import { retry } from '#core/jobs/waitUntil.ts'
 
 /** Dependencies that setup steps use to reach the servers and the swarm. */
 export interface RunTools {

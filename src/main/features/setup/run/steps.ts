@@ -1,7 +1,7 @@
 // Builds the operation steps that add servers to a swarm or remove them.
-import { AppError, assertNever } from '../../../../shared/errors.ts'
-import type { MachineFacts, Repair } from '../../../../shared/model/setup/setup.ts'
-import type { Step } from '../../../core/actions/steps.ts'
+import { AppError, assertNever } from '#shared/errors.ts'
+import type { MachineFacts, Repair } from '#shared/model/setup/setup.ts'
+import type { Step } from '#core/actions/steps.ts'
 import { planSteps, type PlannedStep } from '../plan.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { lock } from './autolock.ts'

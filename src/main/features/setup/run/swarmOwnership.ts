@@ -1,9 +1,9 @@
 // Checks whether a server is in the swarm that the setup creates or extends. The setup must never remove a
 // server from any other swarm.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
-import { listRawObjects } from '../../../core/docker/api/objects.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { SwarmMembership } from '#core/docker/membership/swarmMembership.ts'
+import { listRawObjects } from '#core/docker/api/objects.ts'
 import { setupLabel } from '../plan.ts'
 import type { RunSpec } from '../setupDocument.ts'
 import { listNodesWithRetry } from './nodeOperations.ts'

@@ -1,16 +1,16 @@
 import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
-import { restartingShell } from '../../../../testing/cluster/dockerRestartFixture.ts'
-import type { FakeMachine } from '../../../../testing/engine/fakeSwarmJoinApi.ts'
+import { restartingShell } from '#testing/cluster/dockerRestartFixture.ts'
+import type { FakeMachine } from '#testing/engine/fakeSwarmJoinApi.ts'
 import {
   createCheckedDraft,
   createSetupEnv,
   runSetup,
   findStep,
   type SetupTestEnv,
-} from '../../../../testing/setup/appFixture.ts'
-import { fakeProbes, healthyFacts } from '../../../../testing/setup/probesFixture.ts'
+} from '#testing/setup/appFixture.ts'
+import { fakeProbes, healthyFacts } from '#testing/setup/probesFixture.ts'
 import { describeReadiness } from './verifyNetwork.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
 import { PendingPlans } from '../plan/pendingPlans.ts'
 import { revisionTable } from '../revisions/revisionTable.ts'
 import { createFingerprintStore, createVariableStore } from '../revisions/variableStore.ts'
-import { openDatabase } from '../../../core/store/database.ts'
+import { openDatabase } from '#core/store/database.ts'
 import { readNewestFiles, renameChangedObjects } from './planLatestCommit.ts'
-import { localHistory } from '../../../../testing/actions/actionDepsFixture.ts'
+import { localHistory } from '#testing/actions/actionDepsFixture.ts'
 
 const cleanups: Array<() => unknown> = []
 afterEach(async () => {

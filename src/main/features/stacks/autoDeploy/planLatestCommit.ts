@@ -1,6 +1,6 @@
 // Reads the newest commit from a stack's repository and creates a deploy plan for it.
-import { AppError } from '../../../../shared/errors.ts'
-import { renameSecretOrConfig } from '../../../../shared/compose/renameSecretOrConfig.ts'
+import { AppError } from '#shared/errors.ts'
+import { renameSecretOrConfig } from '#shared/compose/renameSecretOrConfig.ts'
 import {
   lastReadFromGit,
   type AdaptChoices,
@@ -9,10 +9,10 @@ import {
   type MergeChoices,
   type NewObjectName,
   type StackSource,
-} from '../../../../shared/model/swarm/stack.ts'
-import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
-import { textOf } from '../../../../shared/util/json.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+} from '#shared/model/swarm/stack.ts'
+import { versionOf } from '#shared/swarm/secretAndConfigVersions.ts'
+import { textOf } from '#shared/util/json.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { withInheritedVariables } from '../revisions/inheritedVariables.ts'
 import { fetchNewestFiles, type NewestFiles } from '../files/fetchNewestFiles.ts'
 import { readRepository } from '../files/readRepository.ts'

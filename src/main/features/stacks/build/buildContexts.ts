@@ -1,17 +1,17 @@
 // Reads the build contexts of a project from its folder, its commit or its uploaded files.
 import { readFile, stat } from 'node:fs/promises'
 import { dirname, posix, resolve } from 'node:path'
-import type { ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
-import { listDockerfileNames } from '../../../core/compose/dockerfileStages.ts'
-import type { ResolvedBuild } from '../../../core/compose/resolveBuilds.ts'
-import { withClone } from '../../../core/git/cloneRepository.ts'
-import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
-import type { GitDeps } from '../../../core/git/runGit.ts'
-import { expandPath, isInsideFolder } from '../../../core/platform/paths.ts'
-import { decodeTextFile } from '../../../core/platform/textFiles.ts'
+import type { ProjectRecord } from '#shared/compose/projectRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { isAbsoluteLocalPath } from '#shared/text/localPath.ts'
+import { listDockerfileNames } from '#core/compose/dockerfileStages.ts'
+import type { ResolvedBuild } from '#core/compose/resolveBuilds.ts'
+import { withClone } from '#core/git/cloneRepository.ts'
+import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '#core/git/gitIndex.ts'
+import type { GitDeps } from '#core/git/runGit.ts'
+import { expandPath, isInsideFolder } from '#core/platform/paths.ts'
+import { decodeTextFile } from '#core/platform/textFiles.ts'
 import {
   applyIgnoreFile,
   contextFromFiles,

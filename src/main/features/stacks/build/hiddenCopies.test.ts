@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { MountSpec } from '../../../../shared/services/dockerSpec.ts'
+import type { MountSpec } from '#shared/services/dockerSpec.ts'
 import { warnAboutHiddenCopies } from './hiddenCopies.ts'
 
 const assets = { Type: 'volume', Source: 'shop_assets', Target: '/app/public/' }

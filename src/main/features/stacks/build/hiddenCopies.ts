@@ -1,9 +1,9 @@
 // Docker fills a volume from the image only while the volume is empty, so it hides the files of later builds.
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import { listMounts } from '../../../../shared/services/serviceSettings.ts'
-import { cleanPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { folderLabel } from '../../../../shared/compose/folderVolumes.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { listMounts } from '#shared/services/serviceSettings.ts'
+import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { folderLabel } from '#shared/compose/folderVolumes.ts'
 import type { BuildDigest } from './hashBuilds.ts'
 import type { NamedSpec } from './locateImages.ts'
 

@@ -1,4 +1,4 @@
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import type { ImageBuild } from './nameBuilds.ts'
 
 export interface PlannedBuild extends ImageBuild {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { localImageName, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { byId, nodeOf, serviceOf, taskOf } from '../../../../testing/services/swarmFixtures.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
+import { localImageName, parseBuiltImage } from '#shared/apps/localImages.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { byId, nodeOf, serviceOf, taskOf } from '#testing/services/swarmFixtures.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
 import { describeLostTasks, locateImages, type NodeImages } from './locateImages.ts'
 
 const TAG = localImageName('shop_build:0123456789ab')

@@ -1,22 +1,17 @@
 // Finds the nodes that have a stack's built images, and the nodes that need them.
 import { z } from 'zod'
-import {
-  isIdTag,
-  localImageName,
-  parseBuiltImage,
-  toIdRepository,
-} from '../../../../shared/apps/localImages.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { getPath, withPath, type Json } from '../../../../shared/util/json.ts'
-import { waitAtMost, withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
-import { listImages } from '../../../core/docker/api/images.ts'
-import { listRepoDigests } from '../../../core/images/repoDigests.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import { labelMap, list } from '../../../core/docker/fieldSchemas.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { isIdTag, localImageName, parseBuiltImage, toIdRepository } from '#shared/apps/localImages.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { getPath, withPath, type Json } from '#shared/util/json.ts'
+import { waitAtMost, withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { listImages } from '#core/docker/api/images.ts'
+import { listRepoDigests } from '#core/images/repoDigests.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
+import { labelMap, list } from '#core/docker/fieldSchemas.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { summarizeError } from '../../images/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import { constraintsOf } from '../model/storageGroups.ts'

@@ -1,15 +1,11 @@
 // Names each image of a translated project after its build's inputs, so that unchanged inputs need no build.
-import { buildRepositoryOf } from '../../../../shared/apps/localImages.ts'
-import {
-  readProjectRecord,
-  REGISTRY_CHOICE,
-  UNBUILT_IMAGE,
-} from '../../../../shared/compose/projectRecord.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { stableStringify } from '../../../../shared/util/json.ts'
-import { resolveBuilds, type ResolvedBuild } from '../../../core/compose/resolveBuilds.ts'
-import type { GitDeps } from '../../../core/git/runGit.ts'
+import { buildRepositoryOf } from '#shared/apps/localImages.ts'
+import { readProjectRecord, REGISTRY_CHOICE, UNBUILT_IMAGE } from '#shared/compose/projectRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import { resolveBuilds, type ResolvedBuild } from '#core/compose/resolveBuilds.ts'
+import type { GitDeps } from '#core/git/runGit.ts'
 import { imageName } from '../../images/index.ts'
 import { withLaterChanges } from '../files/readCheckout.ts'
 import { withContexts, type ContextOrigin } from './buildContexts.ts'

@@ -1,10 +1,10 @@
 // Pulls a site's image before a deploy, so that the second plan can inspect it.
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { PULL_GRACE_MS } from '../../../../shared/services/taskExits.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import type { Step } from '../../../core/actions/steps.ts'
-import { pullImage } from '../../../core/images/pullImage.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { PULL_GRACE_MS } from '#shared/services/taskExits.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { Step } from '#core/actions/steps.ts'
+import { pullImage } from '#core/images/pullImage.ts'
 import type { PlannedPull } from './imageWork.ts'
 
 export const createPullStep = ({ service, image, node }: PlannedPull, tools: ActionTools): Step => ({

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { STACK_IMAGE_LABEL } from '#shared/util/dockerLabels.ts'
 import { withSameBuild } from './sameBuild.ts'
 
 const specOf = (tag: string, digest: string) => ({

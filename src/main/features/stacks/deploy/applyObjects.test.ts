@@ -1,6 +1,6 @@
 // Tests how a deploy handles objects that already exist when it tries to create them.
 import { describe, expect, it } from 'vitest'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { applyObject, createNetwork } from './applyObjects.ts'
 
 const labels = { 'com.docker.stack.namespace': 'shop' }

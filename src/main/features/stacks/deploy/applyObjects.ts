@@ -1,28 +1,25 @@
 // Creates and removes Docker objects during a stack deploy. Each request is safe to retry if its response
 // is lost.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Json } from '../../../core/compose/buildDeployRequests.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { getDockerMessage } from '../../../core/docker/toAppError.ts'
-import { explainOverlayError } from '../../../core/state/overlayCheck.ts'
-import {
-  inspectNetworkById,
-  createNetwork as createDockerNetwork,
-} from '../../../core/docker/api/networks.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Json } from '#core/compose/buildDeployRequests.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { getDockerMessage } from '#core/docker/toAppError.ts'
+import { explainOverlayError } from '#core/state/overlayCheck.ts'
+import { inspectNetworkById, createNetwork as createDockerNetwork } from '#core/docker/api/networks.ts'
 import {
   inspectObjectById,
   createRawObject,
   updateObject,
   removeObjectById,
-} from '../../../core/docker/api/objects.ts'
-import { orNull } from '../../../core/docker/notFound.ts'
+} from '#core/docker/api/objects.ts'
+import { orNull } from '#core/docker/notFound.ts'
 import { isNameTaken } from './applyService.ts'
 import type { DesiredObject } from '../model/desiredObjects.ts'
-import { getPath } from '../../../../shared/util/json.ts'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { getPath } from '#shared/util/json.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import { parseLiveObject } from '../model/readLiveSwarm.ts'
-import { MAX_UPDATE_ATTEMPTS, isOutOfSequence } from '../../../core/docker/retryOnConflict.ts'
+import { MAX_UPDATE_ATTEMPTS, isOutOfSequence } from '#core/docker/retryOnConflict.ts'
 
 const createResponse = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
 

@@ -1,10 +1,10 @@
 // Tests updates that Docker rejects as "out of sequence" because someone else updated the service first.
 import { afterEach, expect, it } from 'vitest'
-import type { Json } from '../../../core/compose/buildDeployRequests.ts'
-import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import type { Json } from '#core/compose/buildDeployRequests.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 import { applyService, isNameTaken } from './applyService.ts'
 import { CONSTRAINTS, parseLiveService } from '../model/readLiveSwarm.ts'
-import { getPath, withPath } from '../../../../shared/util/json.ts'
+import { getPath, withPath } from '#shared/util/json.ts'
 
 const spec = (image: string, replicas = 1): Json => ({
   Name: 'shop_web',

@@ -1,9 +1,9 @@
 // Creates or updates one service during a stack deploy. The request is safe to retry if its response is lost.
-import { AppError } from '../../../../shared/errors.ts'
-import { withObjectIds, type ObjectIds } from '../../../core/compose/convert/secretsAndConfigs.ts'
-import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
-import type { Json } from '../../../core/compose/buildDeployRequests.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { AppError } from '#shared/errors.ts'
+import { withObjectIds, type ObjectIds } from '#core/compose/convert/secretsAndConfigs.ts'
+import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import type { Json } from '#core/compose/buildDeployRequests.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import {
   canonicalizeSpec,
   diffFields,
@@ -11,16 +11,16 @@ import {
   type NetworkNames,
   restartsTasks,
 } from '../../services/index.ts'
-import { getDockerMessage } from '../../../core/docker/toAppError.ts'
+import { getDockerMessage } from '#core/docker/toAppError.ts'
 import { getUpdateAuth } from '../../registries/index.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { toSwarmError } from '../../../core/docker/swarmError.ts'
-import { inspectServiceById, createService, updateService } from '../../../core/docker/api/services.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { toSwarmError } from '#core/docker/swarmError.ts'
+import { inspectServiceById, createService, updateService } from '#core/docker/api/services.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
-import { stableStringify, withPath } from '../../../../shared/util/json.ts'
+import { stableStringify, withPath } from '#shared/util/json.ts'
 import { getCredentialSource } from '../model/serviceRegistryCredentials.ts'
 import { parseLiveService, type LiveService, CONSTRAINTS } from '../model/readLiveSwarm.ts'
-import { MAX_UPDATE_ATTEMPTS, isOutOfSequence } from '../../../core/docker/retryOnConflict.ts'
+import { MAX_UPDATE_ATTEMPTS, isOutOfSequence } from '#core/docker/retryOnConflict.ts'
 
 export interface ApplyServiceOptions {
   readonly desired: DesiredService

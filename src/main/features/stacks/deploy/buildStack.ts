@@ -1,6 +1,6 @@
-import { defineAction } from '../../../core/actions/defineAction.ts'
-import { consequence, formatList } from '../../../core/actions/previewText.ts'
-import { runSteps } from '../../../core/actions/steps.ts'
+import { defineAction } from '#core/actions/defineAction.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import { runSteps } from '#core/actions/steps.ts'
 import type { StackActionTools } from '../plan/stackActionTools.ts'
 import { createImageSteps } from '../build/imageSteps.ts'
 

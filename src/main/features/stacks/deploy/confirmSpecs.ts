@@ -1,20 +1,20 @@
 // Checks a stack's services once more before a deploy succeeds. A service is not polled after it has converged,
 // so someone may have changed it while the others were still rolling out. After a failure, finds those that are down.
-import { runsToCompletion } from '../../../../shared/model/swarm/service.ts'
-import { getPath } from '../../../../shared/util/json.ts'
-import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { trackRequestedSpec } from '../../../core/actions/requestedSpec.ts'
-import { retryRequest } from '../../../core/actions/retryRequest.ts'
-import { CONNECTION_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
-import { listServices } from '../../../core/docker/api/services.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { rawService } from '../../../core/state/read/rawService.ts'
-import { normalizeService } from '../../../core/state/records/serviceRecord.ts'
+import { runsToCompletion } from '#shared/model/swarm/service.ts'
+import { getPath } from '#shared/util/json.ts'
+import type { StepStatus, StepTools } from '#core/actions/acceptedAction.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { trackRequestedSpec } from '#core/actions/requestedSpec.ts'
+import { retryRequest } from '#core/actions/retryRequest.ts'
+import { CONNECTION_TIMEOUT_MS } from '#core/jobs/timeouts.ts'
+import { listServices } from '#core/docker/api/services.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { rawService } from '#core/state/read/rawService.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import type { Check } from './runPhases.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 
 const DOWN_CHECK_TIMEOUT_MS = 20_000
 

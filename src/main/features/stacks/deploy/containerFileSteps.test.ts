@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { errorResponse, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { stub } from '../../../../testing/stub.ts'
-import { HOLD_CONSTRAINT } from '../../../../shared/model/swarm/stoppedService.ts'
+import { errorResponse, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { stub } from '#testing/stub.ts'
+import { HOLD_CONSTRAINT } from '#shared/model/swarm/stoppedService.ts'
 import { RequestLog } from './requestLog.ts'
 import { createContainerFileSteps } from './containerFileSteps.ts'
 

@@ -1,8 +1,8 @@
 // Gives the demo's main stack a file and an earlier revision, without changing its services.
 import { randomUUID } from 'node:crypto'
 import { TOUR_RELEASE } from '../../../../demo/tour.ts'
-import type { Client } from '../../../../shared/contract/index.ts'
-import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { DAY_MS } from '#shared/util/unitSizes.ts'
 import { toRevisionDocument } from './recordDeploy.ts'
 import type { StackTools } from '../plan/stackTools.ts'
 

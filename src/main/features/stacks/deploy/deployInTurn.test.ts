@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
-import { stub } from '../../../../testing/stub.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { stub } from '#testing/stub.ts'
 import { deployInTurn, type Preparation } from './deployInTurn.ts'
 
 const build: Preparation = { kind: 'preparation', steps: [stub({ title: 'Build' })], revision: undefined }

@@ -1,11 +1,11 @@
 // Summarizes a deploy plan for the confirmation dialog.
-import type { ActionPreview, Consequence } from '../../../../shared/state/operation.ts'
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { getFindingTone, summarizePlan } from '../../../../shared/compose/planSummary.ts'
-import type { StackPlan } from '../../../../shared/model/swarm/stack.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
+import type { ActionPreview, Consequence } from '#shared/state/operation.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { getFindingTone, summarizePlan } from '#shared/compose/planSummary.ts'
+import type { StackPlan } from '#shared/model/swarm/stack.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
 import type { StackActionTools } from '../plan/stackActionTools.ts'
 
 /** Throws AppError `stack.planGone` if the plan has expired or was already deployed. */

@@ -1,7 +1,7 @@
 // Collects the results of a deploy's services, and describes its progress and outcome.
-import type { StepsSummary } from '../../../core/actions/steps.ts'
-import { formatList, pluralize } from '../../../core/actions/previewText.ts'
-import type { PollStatus } from '../../../core/actions/progressPoller.ts'
+import type { StepsSummary } from '#core/actions/steps.ts'
+import { formatList, pluralize } from '#core/actions/previewText.ts'
+import type { PollStatus } from '#core/actions/progressPoller.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 import { runsOnce } from '../model/readStartOrder.ts'

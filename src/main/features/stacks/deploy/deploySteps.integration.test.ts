@@ -1,16 +1,16 @@
 import { afterEach, beforeAll, expect, it } from 'vitest'
-import { getPath } from '../../../../shared/util/json.ts'
-import type { Json } from '../../../core/compose/buildDeployRequests.ts'
-import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
+import { getPath } from '#shared/util/json.ts'
+import type { Json } from '#core/compose/buildDeployRequests.ts'
+import type { StepStatus, StepTools } from '#core/actions/acceptedAction.ts'
 import {
   fakeEngine,
   type FakeEngine,
   type FakeRequest,
   type FakeResponse,
-} from '../../../../testing/engine/fakeEngine.ts'
-import { sleep, startFastClock } from '../../../../testing/fastClock.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
+} from '#testing/engine/fakeEngine.ts'
+import { sleep, startFastClock } from '#testing/fastClock.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
 import { runDeploySteps } from './deploySteps.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'

@@ -1,5 +1,5 @@
-import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import type { StepStatus } from '#core/actions/acceptedAction.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import type { DeployRun } from './deploySteps.ts'
 
 /** Says which old services are gone, how to restore them, and which remain. */

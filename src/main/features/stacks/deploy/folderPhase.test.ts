@@ -1,6 +1,6 @@
 import { beforeEach, expect, it, vi } from 'vitest'
-import { stub } from '../../../../testing/stub.ts'
-import { runToEnd } from '../../../core/actions/steps.ts'
+import { stub } from '#testing/stub.ts'
+import { runToEnd } from '#core/actions/steps.ts'
 import * as revertFolder from '../folders/revertFolder.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 import { orderSteps } from '../startOrder/orderSteps.ts'

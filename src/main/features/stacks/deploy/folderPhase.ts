@@ -1,7 +1,7 @@
 // Updates the files of writable folders before the migrations, and reverts them if the release does not start.
-import { listMounts } from '../../../../shared/services/serviceSettings.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import type { Step } from '../../../core/actions/steps.ts'
+import { listMounts } from '#shared/services/serviceSettings.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { Step } from '#core/actions/steps.ts'
 import { bindHelper } from '../folders/folderHelper.ts'
 import { trackFolderUpdate } from '../folders/revertFolder.ts'
 import { runsOnce } from '../model/readStartOrder.ts'

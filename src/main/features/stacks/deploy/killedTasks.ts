@@ -1,5 +1,5 @@
-import { readTasks } from '../../../core/actions/readTasks.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { readTasks } from '#core/actions/readTasks.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 
 const KILLED = 137

@@ -1,8 +1,8 @@
 // A deploy that was requested before its build. The demo engine builds nothing, so projectDeploys.lab.ts runs real builds.
 import { beforeAll, expect, test, vi } from 'vitest'
-import { stackSource } from '../../../../shared/model/swarm/stack.ts'
-import { sleep, startFastClock } from '../../../../testing/fastClock.ts'
-import { startSharedSwarm } from '../../../../testing/stacks/sharedSwarm.ts'
+import { stackSource } from '#shared/model/swarm/stack.ts'
+import { sleep, startFastClock } from '#testing/fastClock.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 beforeAll(startFastClock)

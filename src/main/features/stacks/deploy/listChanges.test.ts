@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { PlanItem } from '../../../../shared/model/swarm/stack.ts'
-import { plan } from '../../../../testing/stacks/stackFixtures.ts'
-import { stub } from '../../../../testing/stub.ts'
+import type { PlanItem } from '#shared/model/swarm/stack.ts'
+import { plan } from '#testing/stacks/stackFixtures.ts'
+import { stub } from '#testing/stub.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { listChanges } from './deployStack.ts'
 

@@ -1,19 +1,15 @@
 // Records a deploy as a revision, and saves its outcome when it finishes.
-import { hasQueueVolume, hostnameOf } from '../../../../shared/databases/rabbitMq.ts'
+import { hasQueueVolume, hostnameOf } from '#shared/databases/rabbitMq.ts'
 import { hasRestoredFiles } from '../revisions/restoredFiles.ts'
-import type { Action } from '../../../../shared/actions/index.ts'
-import type { BuildLine } from '../../../../shared/model/apps/app.ts'
-import type { OperationState } from '../../../../shared/state/operation.ts'
-import {
-  lastReadFromGit,
-  type StackRevision,
-  type StackSource,
-} from '../../../../shared/model/swarm/stack.ts'
-import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
+import type { Action } from '#shared/actions/index.ts'
+import type { BuildLine } from '#shared/model/apps/app.ts'
+import type { OperationState } from '#shared/state/operation.ts'
+import { lastReadFromGit, type StackRevision, type StackSource } from '#shared/model/swarm/stack.ts'
+import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import type { DesiredObject } from '../model/desiredObjects.ts'
-import { stableStringify, textOf } from '../../../../shared/util/json.ts'
+import { stableStringify, textOf } from '#shared/util/json.ts'
 import type { LiveSwarm } from '../model/readLiveSwarm.ts'
 import type { StoredRevision, NewRevision, Outcome } from '../revisions/revisionTable.ts'
 import { describeDeploy } from '../revisions/describeChanges.ts'
@@ -24,10 +20,10 @@ import { collectFingerprints } from '../revisions/variableStore.ts'
 import { findLiveRevisions } from '../revisions/runningRevisions.ts'
 import type { StackActionTools } from '../plan/stackActionTools.ts'
 import { hostname } from 'node:os'
-import type { Caller } from '../../../../shared/contract/index.ts'
+import type { Caller } from '#shared/contract/index.ts'
 import { haveOtherAddresses } from '../domains/changeAddresses.ts'
 import { isDeployStuck } from '../revisions/isDeployStuck.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 
 export interface DeployRecorder {
   /**

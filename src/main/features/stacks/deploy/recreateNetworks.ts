@@ -1,10 +1,10 @@
 // After `docker stack rm`, a manager lists the stack's network and reserves its name until the last container on
 // that node has stopped. The network looks like any other, until Docker rejects a service that uses it.
-import { AppError } from '../../../../shared/errors.ts'
-import type { StepProgress } from '../../../core/actions/steps.ts'
-import { formatTimeout, STALL_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
-import { getDockerMessage } from '../../../core/docker/toAppError.ts'
-import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StepProgress } from '#core/actions/steps.ts'
+import { formatTimeout, STALL_TIMEOUT_MS } from '#core/jobs/timeouts.ts'
+import { getDockerMessage } from '#core/docker/toAppError.ts'
+import { pollAttempts } from '#core/jobs/waitUntil.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { isNameTaken } from './applyService.ts'
 

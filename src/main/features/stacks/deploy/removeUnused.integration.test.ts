@@ -1,9 +1,9 @@
 // Pipelines, which know only the swarm's history. projectDeploys.lab.ts tests the copies of folders.
 import { beforeAll, expect, test, vi } from 'vitest'
-import { engineAt } from '../../../../testing/engine/fakeEngine.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { startSharedSwarm } from '../../../../testing/stacks/sharedSwarm.ts'
-import { testPipeline } from '../../../../testing/stacks/testPipeline.ts'
+import { engineAt } from '#testing/engine/fakeEngine.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
+import { testPipeline } from '#testing/stacks/testPipeline.ts'
 import { readLiveSwarm } from '../model/readLiveSwarm.ts'
 
 vi.setConfig({ testTimeout: 240_000 })

@@ -1,12 +1,12 @@
 // Tracks a deploy's requests, so that a failure can report which of them were applied.
-import { AppError } from '../../../../shared/errors.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { retryRequest } from '../../../core/actions/retryRequest.ts'
-import type { Outcome, Step, StepProgress } from '../../../core/actions/steps.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { CONNECTION_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
+import { AppError } from '#shared/errors.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { retryRequest } from '#core/actions/retryRequest.ts'
+import type { Outcome, Step, StepProgress } from '#core/actions/steps.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { CONNECTION_TIMEOUT_MS } from '#core/jobs/timeouts.ts'
 
 /** Enough for 1 GiB at 1 Mbit/s. */
 const TRANSFER_TIMEOUT_MS = 3 * 60 * 60_000

@@ -1,13 +1,13 @@
 // Rolls a stack back to an earlier revision. It deploys the plan that the user reviewed, or creates a plan
 // if the action does not name one.
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { mayReadFolder } from '../folders/folderFiles.ts'
 import { planRevision } from '../plan/planRollback.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import { startDeploy, deployPlan } from './deployStack.ts'
 import type { StackActionTools } from '../plan/stackActionTools.ts'
 import { deployInTurn } from './deployInTurn.ts'

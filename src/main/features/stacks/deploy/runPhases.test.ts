@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { stub } from '../../../../testing/stub.ts'
-import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
-import type { Step } from '../../../core/actions/steps.ts'
+import { AppError } from '#shared/errors.ts'
+import { stub } from '#testing/stub.ts'
+import type { StepStatus } from '#core/actions/acceptedAction.ts'
+import type { Step } from '#core/actions/steps.ts'
 import { runPhases, type Phase } from './runPhases.ts'
 
 type Fault = 'throws' | 'fails' | 'stops'

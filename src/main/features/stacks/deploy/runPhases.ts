@@ -1,10 +1,10 @@
 // Runs the phases of a deploy in order. The first failure skips the remaining phases.
-import { AppError } from '../../../../shared/errors.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
-import { runSiteGuard, type SiteVerdict } from '../../../core/actions/siteCheckAfterDeploy.ts'
-import { runSteps, type Step, type StepsSummary } from '../../../core/actions/steps.ts'
+import { AppError } from '#shared/errors.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { StepStatus, StepTools } from '#core/actions/acceptedAction.ts'
+import { runSiteGuard, type SiteVerdict } from '#core/actions/siteCheckAfterDeploy.ts'
+import { runSteps, type Step, type StepsSummary } from '#core/actions/steps.ts'
 
 const CLEANUP_TIMEOUT_MS = 20_000
 

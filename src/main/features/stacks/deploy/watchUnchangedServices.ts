@@ -1,13 +1,9 @@
 // Verifies the services that a deploy leaves unchanged. Otherwise, repeating a failed deploy would succeed.
-import type { ProgressPoller } from '../../../core/actions/progressPoller.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import {
-  createBatchReader,
-  followUnchanged,
-  watchServiceUpdate,
-} from '../../../core/actions/watchServiceUpdate.ts'
+import type { ProgressPoller } from '#core/actions/progressPoller.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { createBatchReader, followUnchanged, watchServiceUpdate } from '#core/actions/watchServiceUpdate.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
-import { joinEvidence } from '../../../../shared/state/operation.ts'
+import { joinEvidence } from '#shared/state/operation.ts'
 
 /** Polls until all services run or one fails. Returns null if no service needs a check. */
 export function watchUnchangedServices(

@@ -1,12 +1,12 @@
 // Applies the user's changes to the addresses of a project's services.
 import { compare, hash } from 'bcryptjs'
-import { listAddresses, noAddress, type AppAddress } from '../../../../shared/apps/appAddress.ts'
-import { readRoute, type DomainChanges } from '../../../../shared/compose/projectDomains.ts'
-import { readProjectRecord, type ProjectRoutes } from '../../../../shared/compose/projectRecord.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { optionFix } from '../../../../shared/fix.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { scopedName } from '../../../core/compose/convert/conversionContext.ts'
+import { listAddresses, noAddress, type AppAddress } from '#shared/apps/appAddress.ts'
+import { readRoute, type DomainChanges } from '#shared/compose/projectDomains.ts'
+import { readProjectRecord, type ProjectRoutes } from '#shared/compose/projectRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import { optionFix } from '#shared/fix.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { scopedName } from '#core/compose/convert/conversionContext.ts'
 
 /** `login` is `user:hash`, or empty for a public address. */
 export type ProjectAddress = ProjectRoutes[string] & AppAddress & { readonly login: string }

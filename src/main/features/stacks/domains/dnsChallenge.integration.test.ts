@@ -1,11 +1,11 @@
 // The DNS provider's token on the demo swarm. dnsChallenge.spec.ts gets a real certificate.
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { ActionInput } from '../../../../shared/actions/index.ts'
-import { hasOutdatedArgs, readProxySettings } from '../../../../shared/network/proxyService.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
-import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
-import { rawService } from '../../../core/state/read/rawService.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { hasOutdatedArgs, readProxySettings } from '#shared/network/proxyService.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
+import { rawService } from '#core/state/read/rawService.ts'
 
 const TOKEN = 'marker-of-the-token'
 const base = { kind: 'app.proxy', node: 'demo-node1', email: 'ada@example.test' } as const

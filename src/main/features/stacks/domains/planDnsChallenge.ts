@@ -1,7 +1,7 @@
 // Turns the variables of a DNS provider into Traefik's secrets. Traefik reads a variable NAME from the file in NAME_FILE.
-import { AppError } from '../../../../shared/errors.ts'
-import type { ProxyOptions } from '../../../../shared/model/apps/proxy.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ProxyOptions } from '#shared/model/apps/proxy.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { withFreeNames, type FileChange } from './proxyFiles.ts'
 
 export interface ProxyPlan {

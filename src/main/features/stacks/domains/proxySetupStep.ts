@@ -1,13 +1,13 @@
 // Sets up Traefik as the first step of a deploy. The deploy is planned before Traefik exists, so this module
 // also predicts Traefik's configuration.
-import type { ProxySettings } from '../../../../shared/model/apps/proxy.ts'
-import { proxyArgs, proxyImage, proxyNetwork } from '../../../../shared/network/proxyService.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import type { Step } from '../../../core/actions/steps.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { parseProxyConfig, type Proxy } from '../../../core/proxy/traefikLabels.ts'
+import type { ProxySettings } from '#shared/model/apps/proxy.ts'
+import { proxyArgs, proxyImage, proxyNetwork } from '#shared/network/proxyService.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { Step } from '#core/actions/steps.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { parseProxyConfig, type Proxy } from '#core/proxy/traefikLabels.ts'
 import { proxyNetworkStep, setUpProxy } from './setUpProxy.ts'
-import { parseTraefikArgs } from '../../../../shared/network/traefikOptions.ts'
+import { parseTraefikArgs } from '#shared/network/traefikOptions.ts'
 
 export const getPlannedProxy = (settings: ProxySettings): Proxy | null => {
   const proxy = parseProxyConfig(parseTraefikArgs(proxyArgs(settings)), proxyImage)

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { action } from '../../../../shared/actions/index.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
-import { engineAt } from '../../../../testing/engine/fakeEngine.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
-import { byId, manager, nodeOf, serviceOf } from '../../../../testing/services/swarmFixtures.ts'
+import { action } from '#shared/actions/index.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { engineAt } from '#testing/engine/fakeEngine.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
+import { byId, manager, nodeOf, serviceOf } from '#testing/services/swarmFixtures.ts'
 import { previewProxy } from './setUpProxy.ts'
 
 const settings = { node: 'node1', email: 'ops@example.com', staging: true, redirect: true, domain: '' }

@@ -1,11 +1,11 @@
 // Sets up Traefik as the reverse proxy for apps and projects, or changes its settings.
 import { isDeepStrictEqual } from 'node:util'
-import { commandLine, withoutSecrets, type ActionOf } from '../../../../shared/actions/index.ts'
-import { createNetwork as createNetworkDescription } from '../../../../shared/actions/networks.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { ProxySettings } from '../../../../shared/model/apps/proxy.ts'
+import { commandLine, withoutSecrets, type ActionOf } from '#shared/actions/index.ts'
+import { createNetwork as createNetworkDescription } from '#shared/actions/networks.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import type { ProxySettings } from '#shared/model/apps/proxy.ts'
 import {
   updateProxyArgs,
   isTraefik,
@@ -18,23 +18,23 @@ import {
   proxyPorts,
   proxyVersion,
   readProxySettings,
-} from '../../../../shared/network/proxyService.ts'
-import type { ServiceChange } from '../../../../shared/services/serviceChange.ts'
-import { shellLine, shlexJoin } from '../../../../shared/text/shellQuote.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { consequence, formatList } from '../../../core/actions/previewText.ts'
-import type { PreviewBody } from '../../../core/actions/defineAction.ts'
-import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
-import { runSteps, watch, type Step } from '../../../core/actions/steps.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'
+} from '#shared/network/proxyService.ts'
+import type { ServiceChange } from '#shared/services/serviceChange.ts'
+import { shellLine, shlexJoin } from '#shared/text/shellQuote.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
+import { watchServiceUpdate } from '#core/actions/watchServiceUpdate.ts'
+import { runSteps, watch, type Step } from '#core/actions/steps.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { readService, type RawSpec } from '#core/state/read/rawService.ts'
 import { createNetwork } from '../../networks/index.ts'
 import { createService } from '../../services/index.ts'
 import { inspectNodes } from '../model/inspectNodes.ts'
-import { pickReachableAddress } from '../../../../shared/network/reachableAddress.ts'
-import { isVersionBelow } from '../../../../shared/util/compareVersions.ts'
+import { pickReachableAddress } from '#shared/network/reachableAddress.ts'
+import { isVersionBelow } from '#shared/util/compareVersions.ts'
 import { planDnsChallenge, type ProxyPlan } from './planDnsChallenge.ts'
 import {
   removeUnusedFiles,

@@ -1,5 +1,5 @@
-import type { LiveStack } from '../../../core/compose/export/deployedObjectSchemas.ts'
-import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
+import type { LiveStack } from '#core/compose/export/deployedObjectSchemas.ts'
+import { stripStackPrefix } from '#core/compose/export/stackFileKeys.ts'
 
 export interface CopyOptions {
   readonly name: string

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { stackSource, type StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { liveFromRequests } from '../../../../testing/compose/deployedObjectsFixture.ts'
-import { stackRequests } from '../../../core/compose/buildDeployRequests.ts'
-import { loadStack } from '../../../core/compose/loadStack.ts'
+import { stackSource, type StackSource } from '#shared/model/swarm/stack.ts'
+import { liveFromRequests } from '#testing/compose/deployedObjectsFixture.ts'
+import { stackRequests } from '#core/compose/buildDeployRequests.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
 import { duplicateStack } from './duplicateStack.ts'
 
 function deploy(source: StackSource, stack: string) {

@@ -1,9 +1,9 @@
 // Gives a stack's copy its own empty storage.
-import { hostPathOf, isLogFolder, isSystemPath } from '../../../../shared/storage/classifyMount.ts'
-import { cleanSource, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import type { LiveMount } from '../../../core/compose/export/deployedObjectSchemas.ts'
-import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
+import { hostPathOf, isLogFolder, isSystemPath } from '#shared/storage/classifyMount.ts'
+import { cleanSource, isWithin } from '#shared/storage/hostPaths.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import type { LiveMount } from '#core/compose/export/deployedObjectSchemas.ts'
+import { stripStackPrefix } from '#core/compose/export/stackFileKeys.ts'
 import { containersOf, type CopyContext, createRenamer } from './copyContext.ts'
 
 const FILE_NAME =

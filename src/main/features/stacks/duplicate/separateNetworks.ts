@@ -1,17 +1,8 @@
 // Gives a stack's copy its own networks and published ports.
-import {
-  formatListener,
-  isLoopbackAddress,
-  isRelay,
-  readRelayedPorts,
-} from '../../../../shared/network/portRelay.ts'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import {
-  liveNetwork,
-  type LiveNetwork,
-  type LiveStack,
-} from '../../../core/compose/export/deployedObjectSchemas.ts'
-import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
+import { formatListener, isLoopbackAddress, isRelay, readRelayedPorts } from '#shared/network/portRelay.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import { liveNetwork, type LiveNetwork, type LiveStack } from '#core/compose/export/deployedObjectSchemas.ts'
+import { stripStackPrefix } from '#core/compose/export/stackFileKeys.ts'
 import { type CopyContext, createRenamer } from './copyContext.ts'
 
 /** Returns the new network names by their old names. */

@@ -1,9 +1,9 @@
 // Keeps a stack's copy from receiving the original's requests.
-import { getProxyNetwork } from '../../../../shared/apps/appAddress.ts'
-import { DOMAINS_LABEL, toRouterName } from '../../../../shared/compose/projectDomains.ts'
-import { readDefinitions, splitList, toLocalName } from '../../../../shared/network/traefikDefinitions.ts'
-import type { LiveStack } from '../../../core/compose/export/deployedObjectSchemas.ts'
-import { withoutRoute } from '../../../core/proxy/traefikLabels.ts'
+import { getProxyNetwork } from '#shared/apps/appAddress.ts'
+import { DOMAINS_LABEL, toRouterName } from '#shared/compose/projectDomains.ts'
+import { readDefinitions, splitList, toLocalName } from '#shared/network/traefikDefinitions.ts'
+import type { LiveStack } from '#core/compose/export/deployedObjectSchemas.ts'
+import { withoutRoute } from '#core/proxy/traefikLabels.ts'
 import { containersOf, type CopyContext } from './copyContext.ts'
 
 type Labels = Record<string, string>

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import type { ServiceEdit } from '../../../../shared/model/swarm/serviceEdit.ts'
-import { stackSource } from '../../../../shared/model/swarm/stack.ts'
-import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
+import type { ServiceEdit } from '#shared/model/swarm/serviceEdit.ts'
+import { stackSource } from '#shared/model/swarm/stack.ts'
+import { adaptStack } from '#core/compose/adaptToSwarm/adaptStack.ts'
 import { applyServiceEdit } from './applyServiceEdit.ts'
 
 const sourceOf = (...texts: string[]) => {

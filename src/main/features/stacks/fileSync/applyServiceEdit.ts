@@ -1,12 +1,12 @@
 // Applies the edit that a finding offers to a service in the stack files.
 import { isCollection, isMap, isSeq, type YAMLMap } from 'yaml'
-import { AppError } from '../../../../shared/errors.ts'
-import type { ServiceEdit } from '../../../../shared/model/swarm/serviceEdit.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { toLocalName } from '../../../../shared/network/traefikDefinitions.ts'
-import { repairRule } from '../../../../shared/network/traefikRule.ts'
-import { stableStringify } from '../../../../shared/util/json.ts'
-import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ServiceEdit } from '#shared/model/swarm/serviceEdit.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { toLocalName } from '#shared/network/traefikDefinitions.ts'
+import { repairRule } from '#shared/network/traefikRule.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import { YamlFile } from '#shared/yaml/yamlFile.ts'
 import {
   hasKey,
   keyOf,
@@ -17,15 +17,10 @@ import {
   textIn,
   textOf,
   valueOf,
-} from '../../../../shared/yaml/yamlNodes.ts'
-import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
+} from '#shared/yaml/yamlNodes.ts'
+import { stripStackPrefix } from '#core/compose/export/stackFileKeys.ts'
 import { findLabel, readLabels, startsWithLabel, type WrittenLabel } from '../model/composeLabels.ts'
-import {
-  toScalarText,
-  UnsafeEdit,
-  YamlTextEditor,
-  type NewItem,
-} from '../../../../shared/yaml/yamlTextEditor.ts'
+import { toScalarText, UnsafeEdit, YamlTextEditor, type NewItem } from '#shared/yaml/yamlTextEditor.ts'
 
 /** One Compose file's definition of the service. */
 interface Definition {

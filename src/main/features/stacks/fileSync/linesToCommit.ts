@@ -1,17 +1,17 @@
 // Describes a change as lines for a stack file that Swarmdeck does not have.
 import { isDeepStrictEqual } from 'node:util'
 import { parse, stringify } from 'yaml'
-import { maskSecrets } from '../../../../shared/access/mayBeSecret.ts'
-import type { Advice } from '../../../../shared/state/operation.ts'
-import { namesNode } from '../../../../shared/swarm/dataPin.ts'
-import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
-import { isRecord } from '../../../../shared/util/json.ts'
-import type { SpecPair, StackFileRotation } from '../../../core/actions/actionTools.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { liveService, type LiveStack } from '../../../core/compose/export/deployedObjectSchemas.ts'
-import { exportStack } from '../../../core/compose/export/exportStack.ts'
-import { extractVariables } from '../../../core/compose/export/extractVariables.ts'
-import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
+import { maskSecrets } from '#shared/access/mayBeSecret.ts'
+import type { Advice } from '#shared/state/operation.ts'
+import { namesNode } from '#shared/swarm/dataPin.ts'
+import { versionOf } from '#shared/swarm/secretAndConfigVersions.ts'
+import { isRecord } from '#shared/util/json.ts'
+import type { SpecPair, StackFileRotation } from '#core/actions/actionTools.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { liveService, type LiveStack } from '#core/compose/export/deployedObjectSchemas.ts'
+import { exportStack } from '#core/compose/export/exportStack.ts'
+import { extractVariables } from '#core/compose/export/extractVariables.ts'
+import { stripStackPrefix } from '#core/compose/export/stackFileKeys.ts'
 
 const toAdvice = (stack: string, lines: object, removed: readonly string[], mustConfirm: boolean): Advice => {
   const hasLines = Object.keys(lines).length > 0

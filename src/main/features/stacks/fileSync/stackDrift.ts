@@ -1,10 +1,10 @@
 // Finds drift: manual changes to a stack's services since the last deploy. For each changed field, the
 // result includes the current value and the deployed value.
-import { isBuiltImage } from '../../../../shared/apps/localImages.ts'
-import { withCommits, type Release } from '../../../../shared/compose/builtImages.ts'
-import type { ServiceDrift, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { isBuiltImage } from '#shared/apps/localImages.ts'
+import { withCommits, type Release } from '#shared/compose/builtImages.ts'
+import type { ServiceDrift, StackSource } from '#shared/model/swarm/stack.ts'
 import { canonicalizeSpec, digestsOf, serviceFields, type Fields } from '../../services/index.ts'
-import { toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
+import { toStartedSpec } from '#core/state/read/stoppedSpec.ts'
 import { loadStackRequests } from '../revisions/compareRevisions.ts'
 import { maskFields, findSecretValues } from '../revisions/maskVariables.ts'
 import { networkNames, type LiveSwarm } from '../model/readLiveSwarm.ts'

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { serviceChange } from '../../../../shared/services/serviceChange.ts'
-import { withSetting } from '../../../../shared/services/serviceSettings.ts'
-import { liveNetwork, liveService } from '../../../core/compose/export/deployedObjectSchemas.ts'
-import { stackRequests } from '../../../core/compose/buildDeployRequests.ts'
-import { loadStack } from '../../../core/compose/loadStack.ts'
-import { rawSpec } from '../../../core/state/read/rawService.ts'
+import { serviceChange } from '#shared/services/serviceChange.ts'
+import { withSetting } from '#shared/services/serviceSettings.ts'
+import { liveNetwork, liveService } from '#core/compose/export/deployedObjectSchemas.ts'
+import { stackRequests } from '#core/compose/buildDeployRequests.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
+import { rawSpec } from '#core/state/read/rawService.ts'
 import { applyChangeToFile } from './stackFileChange.ts'
 
 const text = `# The shop

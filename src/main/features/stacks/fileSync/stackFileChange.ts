@@ -1,19 +1,19 @@
 // Updates a stack's files to match a change that was made to a running service. Comments, key order and
 // formatting are preserved.
 import { isAlias, isMap, isScalar, isSeq, Scalar, YAMLMap, type Node } from 'yaml'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Json } from '../../../../shared/util/json.ts'
-import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { readSpecPairs } from '../../../../shared/services/serviceSettings.ts'
-import type { OperationState } from '../../../../shared/state/operation.ts'
-import { passwordVariable } from '../../../../shared/storage/shareOptions.ts'
-import { extractPasswords } from '../../../../shared/storage/volumeOptions.ts'
-import type { SpecPair, StackFileResult } from '../../../core/actions/actionTools.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Json } from '#shared/util/json.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { readSpecPairs } from '#shared/services/serviceSettings.ts'
+import type { OperationState } from '#shared/state/operation.ts'
+import { passwordVariable } from '#shared/storage/shareOptions.ts'
+import { extractPasswords } from '#shared/storage/volumeOptions.ts'
+import type { SpecPair, StackFileResult } from '#core/actions/actionTools.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { YamlFile } from '#shared/yaml/yamlFile.ts'
+import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import {
   dropKey,
   hasKey,
@@ -25,13 +25,13 @@ import {
   textOf,
   valueOf,
   ensureMap,
-} from '../../../../shared/yaml/yamlNodes.ts'
-import { exportStack } from '../../../core/compose/export/exportStack.ts'
-import { liveService, type LiveStack } from '../../../core/compose/export/deployedObjectSchemas.ts'
-import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
-import { readLiveStack } from '../../../core/compose/export/readLiveStack.ts'
-import { labelMap, stackOf } from '../../../core/docker/fieldSchemas.ts'
-import type { RawSpec } from '../../../core/state/read/rawService.ts'
+} from '#shared/yaml/yamlNodes.ts'
+import { exportStack } from '#core/compose/export/exportStack.ts'
+import { liveService, type LiveStack } from '#core/compose/export/deployedObjectSchemas.ts'
+import { stripStackPrefix } from '#core/compose/export/stackFileKeys.ts'
+import { readLiveStack } from '#core/compose/export/readLiveStack.ts'
+import { labelMap, stackOf } from '#core/docker/fieldSchemas.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import {
   canonicalizeSpec,
   digestsOf,
@@ -48,7 +48,7 @@ import { getRevisionSource } from '../plan/planRollback.ts'
 import { addRevision, settleRevision } from '../deploy/recordDeploy.ts'
 import type { RevisionDocument, StoredRevision } from '../revisions/revisionTable.ts'
 import type { StackActionTools } from '../plan/stackActionTools.ts'
-import { describeUnavailableFiles } from '../../../../shared/model/swarm/stack.ts'
+import { describeUnavailableFiles } from '#shared/model/swarm/stack.ts'
 import { withFileText } from '../files/withFileText.ts'
 import { listEditedFields, withEdits } from '../revisions/folderEdits.ts'
 

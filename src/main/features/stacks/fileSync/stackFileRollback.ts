@@ -1,5 +1,5 @@
 // Takes a version out of a stack's saved files when its service is rolled back.
-import type { SpecPair } from '../../../core/actions/actionTools.ts'
+import type { SpecPair } from '#core/actions/actionTools.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import {
   applyChangeToFile,

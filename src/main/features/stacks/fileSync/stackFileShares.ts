@@ -1,11 +1,11 @@
 // Edits the `driver_opts` of a stack's volumes after their shares have moved.
 import { isMap, isScalar, type YAMLMap } from 'yaml'
-import { mountOption } from '../../../../shared/storage/shareOptions.ts'
-import { extractPasswords } from '../../../../shared/storage/volumeOptions.ts'
-import type { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import type { StackFileRelocation } from '../../../core/actions/actionTools.ts'
-import type { ComposeFile } from '../../../core/compose/composeFile.ts'
-import { engineName } from '../../../core/compose/convert/conversionContext.ts'
+import { mountOption } from '#shared/storage/shareOptions.ts'
+import { extractPasswords } from '#shared/storage/volumeOptions.ts'
+import type { YamlFile } from '#shared/yaml/yamlFile.ts'
+import type { StackFileRelocation } from '#core/actions/actionTools.ts'
+import type { ComposeFile } from '#core/compose/composeFile.ts'
+import { engineName } from '#core/compose/convert/conversionContext.ts'
 import { assertNoVariable, fileUnchangedError, inlineValue } from './stackFileChange.ts'
 
 /** An edit throws AppError `stack.fileUnchanged` if it would replace a variable or affect another volume. */

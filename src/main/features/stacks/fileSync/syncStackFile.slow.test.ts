@@ -1,11 +1,11 @@
 // These tests are slow because the demo engine takes time to complete a service update.
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
-import { createAuthority } from '../../../../testing/apps/testCertificates.ts'
-import * as secretValues from '../../../core/containers/readSecretValues.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { testStack } from '../../../../testing/stacks/testStack.ts'
-import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
+import { testApp, type TestApp } from '#testing/appFixture.ts'
+import { createAuthority } from '#testing/apps/testCertificates.ts'
+import * as secretValues from '#core/containers/readSecretValues.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 
 beforeAll(startFastClock)
 

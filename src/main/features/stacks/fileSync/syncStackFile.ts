@@ -1,15 +1,15 @@
 // When the user changes a service, this module updates the stack's Compose file to match. Otherwise, the next
 // deploy of the stack would revert the change.
-import { getProjectFolder, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import { namesNode } from '../../../../shared/swarm/dataPin.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { stableStringify } from '../../../../shared/util/json.ts'
-import { consequence } from '../../../core/actions/previewText.ts'
-import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
-import { readLiveStack } from '../../../core/compose/export/readLiveStack.ts'
-import { toAppError } from '../../../core/docker/toAppError.ts'
-import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'
+import { getProjectFolder, readProjectRecord } from '#shared/compose/projectRecord.ts'
+import { namesNode } from '#shared/swarm/dataPin.ts'
+import { AppError } from '#shared/errors.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import type { ActionContext, PreviewBody } from '#core/actions/defineAction.ts'
+import { readLiveStack } from '#core/compose/export/readLiveStack.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import { readService, type RawSpec } from '#core/state/read/rawService.ts'
 import type {
   ActionTools,
   StackFileResult,
@@ -17,7 +17,7 @@ import type {
   StackFileRequest,
   StackFileTools,
   StaleFileWarning,
-} from '../../../core/actions/actionTools.ts'
+} from '#core/actions/actionTools.ts'
 import {
   catchFileUnchanged,
   digestSpec,

@@ -1,12 +1,12 @@
 // A change from the window reaches the stack's file, or its result says that it did not.
 import { beforeAll, expect, test } from 'vitest'
-import type { ActionInput } from '../../../../shared/actions/index.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { MIB } from '../../../../shared/util/unitSizes.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { expectSettled } from '../../../../testing/settled/expectSettled.ts'
-import { deployFromWindow, startDemoShop } from '../../../../testing/settled/templateFixture.ts'
-import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { MIB } from '#shared/util/unitSizes.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { expectSettled } from '#testing/settled/expectSettled.ts'
+import { deployFromWindow, startDemoShop } from '#testing/settled/templateFixture.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 beforeAll(startFastClock)
 

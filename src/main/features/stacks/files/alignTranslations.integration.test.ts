@@ -1,9 +1,9 @@
 // Merges a new commit into a project that an earlier version translated.
 import { expect, onTestFinished, test } from 'vitest'
-import { readProjectRecord, TRANSLATOR_VERSION } from '../../../../shared/compose/projectRecord.ts'
-import type { MergeChoices } from '../../../../shared/model/swarm/stack.ts'
-import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
-import { loadStack } from '../../../core/compose/loadStack.ts'
+import { readProjectRecord, TRANSLATOR_VERSION } from '#shared/compose/projectRecord.ts'
+import type { MergeChoices } from '#shared/model/swarm/stack.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
 import { fetchNewestFiles } from './fetchNewestFiles.ts'
 import { digestComposeFiles, readRepository, type GitSource } from './readRepository.ts'
 import { translateProject } from './translateProject.ts'

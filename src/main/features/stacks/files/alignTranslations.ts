@@ -1,24 +1,15 @@
 // Prepares a project's translated files for a merge, so that what the translation wrote never counts as an edit.
 import { isScalar, isSeq, type YAMLMap } from 'yaml'
-import { followsCompose, PROJECT_KEY, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { getPath, recordOf, stableStringify } from '../../../../shared/util/json.ts'
-import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import {
-  dropKey,
-  hasKey,
-  keyOf,
-  mapIn,
-  pairOf,
-  textIn,
-  textsOf,
-  valueOf,
-} from '../../../../shared/yaml/yamlNodes.ts'
-import { variablesOf } from '../../../core/compose/load/loadFiles.ts'
-import { formatProject } from '../../../core/compose/resolve/formatProject.ts'
-import { ProjectFiles } from '../../../core/compose/resolve/projectReader.ts'
-import { resolveProject } from '../../../core/compose/resolve/resolveProject.ts'
+import { followsCompose, PROJECT_KEY, readProjectRecord } from '#shared/compose/projectRecord.ts'
+import { parseComposeRoot } from '#shared/yaml/parseComposeRoot.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { getPath, recordOf, stableStringify } from '#shared/util/json.ts'
+import { YamlFile } from '#shared/yaml/yamlFile.ts'
+import { dropKey, hasKey, keyOf, mapIn, pairOf, textIn, textsOf, valueOf } from '#shared/yaml/yamlNodes.ts'
+import { variablesOf } from '#core/compose/load/loadFiles.ts'
+import { formatProject } from '#core/compose/resolve/formatProject.ts'
+import { ProjectFiles } from '#core/compose/resolve/projectReader.ts'
+import { resolveProject } from '#core/compose/resolve/resolveProject.ts'
 import { digestComposeFiles } from './readRepository.ts'
 
 interface Sides {

@@ -1,9 +1,9 @@
 import { isMap, isScalar } from 'yaml'
-import { isBuildTag } from '../../../../shared/apps/localImages.ts'
-import { readProjectRecord, UNBUILT_IMAGE } from '../../../../shared/compose/projectRecord.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { keyOf, mapIn, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { isBuildTag } from '#shared/apps/localImages.ts'
+import { readProjectRecord, UNBUILT_IMAGE } from '#shared/compose/projectRecord.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { YamlFile } from '#shared/yaml/yamlFile.ts'
+import { keyOf, mapIn, valueOf } from '#shared/yaml/yamlNodes.ts'
 
 /** Lists the YAML nodes of the images that Swarmdeck names. `toSource` writes the files in which one has changed. */
 export function readBuiltImages(source: StackSource) {

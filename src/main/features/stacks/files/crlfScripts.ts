@@ -1,6 +1,6 @@
 // Git for Windows checks out CRLF by default. Linux then takes the CR for a part of the interpreter's name.
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import { formatList } from '#core/actions/previewText.ts'
 
 const MAX_SHEBANG_BYTES = 256
 

@@ -1,7 +1,7 @@
 import { isMap, visit, type YAMLMap } from 'yaml'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { quoted, mapIn, mapping, pairOf, plainScalar } from '../../../../shared/yaml/yamlNodes.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { YamlFile } from '#shared/yaml/yamlFile.ts'
+import { quoted, mapIn, mapping, pairOf, plainScalar } from '#shared/yaml/yamlNodes.ts'
 import { withFileText } from './withFileText.ts'
 
 /** Must replace the whole declaration. A declaration that kept its `file` would bring back the old value. */

@@ -1,6 +1,6 @@
 // Fetches the newest files from a stack's repository, and merges in the edits that were made in Swarmdeck.
-import type { GitLocation, GitOrigin, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import type { GitDeps } from '../../../core/git/runGit.ts'
+import type { GitLocation, GitOrigin, StackSource } from '#shared/model/swarm/stack.ts'
+import type { GitDeps } from '#core/git/runGit.ts'
 import { alignTranslations } from './alignTranslations.ts'
 import { findChangedSecrets, mergeSecretFiles, type SecretMergeOptions } from './mergeSecretFiles.ts'
 import { mergeStackFiles, type FindBase, type MergedSource, type MergeOptions } from './mergeStackFiles.ts'

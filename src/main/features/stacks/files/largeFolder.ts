@@ -7,8 +7,8 @@ import {
   toFileVersion,
   type FileVersion,
   type Manifest,
-} from '../../../core/compose/folderManifest.ts'
-import { runInSlices, type SliceableWork } from '../../../core/jobs/runInSlices.ts'
+} from '#core/compose/folderManifest.ts'
+import { runInSlices, type SliceableWork } from '#core/jobs/runInSlices.ts'
 import type { MountedFile } from './listMount.ts'
 
 const CHUNK_BYTES = 1024 ** 2

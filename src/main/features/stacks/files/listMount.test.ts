@@ -2,11 +2,11 @@
 import { symlinkSync } from 'node:fs'
 import { join, parse } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { createProjectFolder, writeFiles, type Files } from '../../../../testing/stacks/projectFolder.ts'
-import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import { stackSource } from '../../../../shared/model/swarm/stack.ts'
-import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
+import { createProjectFolder, writeFiles, type Files } from '#testing/stacks/projectFolder.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import { stackSource } from '#shared/model/swarm/stack.ts'
+import { adaptStack } from '#core/compose/adaptToSwarm/adaptStack.ts'
 import { readComposeFiles, readStackFolder } from './readStackFolder.ts'
 
 const many = (folder: string, count: number): Files =>

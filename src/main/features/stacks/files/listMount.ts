@@ -2,13 +2,13 @@
 import { existsSync, statSync } from 'node:fs'
 import { readdir, readlink, stat } from 'node:fs/promises'
 import { join, posix, resolve } from 'node:path'
-import type { MountListing } from '../../../../shared/model/swarm/stack.ts'
-import { isFileManagerFile } from '../../../../shared/text/fileManagerFiles.ts'
-import { isAbsoluteLocalPath, toPosixPath } from '../../../../shared/text/localPath.ts'
-import { MAX_FOLDER_FILES } from '../../../core/compose/folderManifest.ts'
-import { NO_GIT_INDEX, readGitIndex, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
-import { createGitRunner } from '../../../core/git/runGit.ts'
-import { isInsideFolder } from '../../../core/platform/paths.ts'
+import type { MountListing } from '#shared/model/swarm/stack.ts'
+import { isFileManagerFile } from '#shared/text/fileManagerFiles.ts'
+import { isAbsoluteLocalPath, toPosixPath } from '#shared/text/localPath.ts'
+import { MAX_FOLDER_FILES } from '#core/compose/folderManifest.ts'
+import { NO_GIT_INDEX, readGitIndex, resolveLinks, type GitIndex } from '#core/git/gitIndex.ts'
+import { createGitRunner } from '#core/git/runGit.ts'
+import { isInsideFolder } from '#core/platform/paths.ts'
 
 /** `name` is relative to the mounted path, and empty if that is the file. */
 export type MountedFile = { readonly name: string; readonly realPath: string }

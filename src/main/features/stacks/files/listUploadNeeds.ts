@@ -1,10 +1,10 @@
 // Decides which untracked files an uploaded project needs, so that it deploys as it would from a path.
 import { posix } from 'node:path'
-import { OVERRIDE_CHOICE, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { MountListing, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
-import { isCopiedBy, readDockerfileStages } from '../../../core/compose/dockerfileStages.ts'
-import { isAtOrBelow } from '../../../core/compose/mountedFiles.ts'
+import { OVERRIDE_CHOICE, readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { MountListing, StackSource } from '#shared/model/swarm/stack.ts'
+import { adaptStack } from '#core/compose/adaptToSwarm/adaptStack.ts'
+import { isCopiedBy, readDockerfileStages } from '#core/compose/dockerfileStages.ts'
+import { isAtOrBelow } from '#core/compose/mountedFiles.ts'
 import { readReferencedFiles } from './readReferencedFiles.ts'
 import { MAX_LISTED_FILES, SMALL_MOUNT } from './stackFileReader.ts'
 

@@ -1,5 +1,5 @@
 // Hides passwords in the values of a merge conflict, which can be a setting, a part of a file or a whole file.
-import { maskSecrets, mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
+import { maskSecrets, mayBeSecret } from '#shared/access/mayBeSecret.ts'
 import { MASKED_VALUE } from '../../services/index.ts'
 import { maskText } from '../revisions/maskVariables.ts'
 

@@ -1,5 +1,5 @@
 // Merges two versions of an env file by variable name.
-import { parseEnvStatement } from '../../../../shared/compose/parseEnvStatement.ts'
+import { parseEnvStatement } from '#shared/compose/parseEnvStatement.ts'
 import { mergeComments, mergeOrder, type ResolveConflict } from './mergeEntries.ts'
 
 /** Each variable with the comments above it. The comments at the end of the file have an empty name. */

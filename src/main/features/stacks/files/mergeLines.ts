@@ -2,7 +2,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createGitRunner, type GitDeps } from '../../../core/git/runGit.ts'
+import { createGitRunner, type GitDeps } from '#core/git/runGit.ts'
 import type { ResolveConflict } from './mergeEntries.ts'
 
 /** The markers are long, so that no ordinary line looks like one. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { stackSource, type MergeChoices } from '../../../../shared/model/swarm/stack.ts'
+import { stackSource, type MergeChoices } from '#shared/model/swarm/stack.ts'
 import { mergeSecretFiles } from './mergeSecretFiles.ts'
 
 function toSource(value: string | null, { key = 'db', path = 'db.txt', commit = 'a' } = {}) {

@@ -1,12 +1,12 @@
 // Keeps secret files that were edited in Swarmdeck. Their content is not stored, so an edit is detected by
 // comparing the deployed secret with the repository's files.
 import { createHash } from 'node:crypto'
-import type { MergeConflict, StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { engineName } from '../../../core/compose/convert/conversionContext.ts'
-import { bytesOf } from '../../../core/compose/load/decodeText.ts'
-import { resolveInFolder, folderOf } from '../../../core/compose/load/paths.ts'
-import { Files } from '../../../core/compose/load/stackFileLookup.ts'
-import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
+import type { MergeConflict, StackFile, StackSource } from '#shared/model/swarm/stack.ts'
+import { engineName } from '#core/compose/convert/conversionContext.ts'
+import { bytesOf } from '#core/compose/load/decodeText.ts'
+import { resolveInFolder, folderOf } from '#core/compose/load/paths.ts'
+import { Files } from '#core/compose/load/stackFileLookup.ts'
+import { loadInWorker } from '#core/compose/loadInWorker.ts'
 import { MASKED_VALUE } from '../../services/index.ts'
 import { chooseSide, type MergedSource, type MergeOptions } from './mergeStackFiles.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Document, isSeq, parse, visit } from 'yaml'
-import { stackSource, type MergeChoices } from '../../../../shared/model/swarm/stack.ts'
-import { getPath, withPath } from '../../../../shared/util/json.ts'
+import { stackSource, type MergeChoices } from '#shared/model/swarm/stack.ts'
+import { getPath, withPath } from '#shared/util/json.ts'
 import { mergeStackFiles } from './mergeStackFiles.ts'
 
 type Files = string | Readonly<Record<string, string>>

@@ -1,21 +1,16 @@
 // Merges edits made in Swarmdeck (`ours`) into newer files from Git or a template (`theirs`).
 import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
-import type {
-  MergeChoices,
-  MergeConflict,
-  StackFile,
-  StackSource,
-} from '../../../../shared/model/swarm/stack.ts'
-import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
-import { getPath, recordOf, textOf } from '../../../../shared/util/json.ts'
-import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
-import type { GitDeps } from '../../../core/git/runGit.ts'
+import type { MergeChoices, MergeConflict, StackFile, StackSource } from '#shared/model/swarm/stack.ts'
+import { parseComposeRoot } from '#shared/yaml/parseComposeRoot.ts'
+import { getPath, recordOf, textOf } from '#shared/util/json.ts'
+import { YamlFile } from '#shared/yaml/yamlFile.ts'
+import { dotEnvOf } from '#core/compose/load/loadFiles.ts'
+import type { GitDeps } from '#core/git/runGit.ts'
 import { findSecretValues } from '../revisions/maskVariables.ts'
 import { redactDotEnv } from '../revisions/stripSecretsFromFiles.ts'
-import { followsCompose, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import { isLiteralEnvFile } from '../../../../shared/compose/parseEnvStatement.ts'
+import { followsCompose, readProjectRecord } from '#shared/compose/projectRecord.ts'
+import { isLiteralEnvFile } from '#shared/compose/parseEnvStatement.ts'
 import { withoutComments } from '../revisions/envComments.ts'
 import { maskConflictValue } from './maskConflictValue.ts'
 import type { ResolveConflict, Side } from './mergeEntries.ts'

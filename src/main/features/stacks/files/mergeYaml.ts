@@ -1,7 +1,7 @@
 // Merges two versions of a YAML file by key. The result is assembled from their source text, so comments and
 // formatting survive.
 import { stringify } from 'yaml'
-import { stableStringify } from '../../../../shared/util/json.ts'
+import { stableStringify } from '#shared/util/json.ts'
 import { isReordered, mergeComments, mergeOrder, pick, type ResolveConflict } from './mergeEntries.ts'
 import {
   formatCollection,

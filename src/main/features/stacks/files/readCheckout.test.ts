@@ -1,7 +1,7 @@
 import { existsSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
 import { readCheckout } from './readCheckout.ts'
 
 test.each(['clean', 'process'])('does not run a folder’s own %s filter', async (kind) => {

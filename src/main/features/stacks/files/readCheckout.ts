@@ -1,9 +1,9 @@
 // Finds the commit that a folder on this computer has checked out.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { stackCode, type StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { getHeadCommit } from '../../../core/git/queryGit.ts'
-import { createGitRunner, type Git } from '../../../core/git/runGit.ts'
+import { stackCode, type StackSource } from '#shared/model/swarm/stack.ts'
+import { getHeadCommit } from '#core/git/queryGit.ts'
+import { createGitRunner, type Git } from '#core/git/runGit.ts'
 
 const MAX_SUBJECT_CHARS = 200
 /** Submodules are checked separately, because each has its own filters. */

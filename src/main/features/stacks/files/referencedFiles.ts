@@ -1,11 +1,11 @@
 // Finds the files that a Compose file references, so that an import can include them.
 import { posix } from 'node:path'
-import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
-import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
-import { listDockerfileNames, readDockerfileStages } from '../../../core/compose/dockerfileStages.ts'
-import { listProxyConfigSources } from '../../../core/compose/proxyConfig.ts'
-import { normalizeMountSource } from '../../../core/compose/load/paths.ts'
-import { getPath, isRecord, textOf } from '../../../../shared/util/json.ts'
+import { isAbsoluteLocalPath } from '#shared/text/localPath.ts'
+import { parseComposeRoot } from '#shared/yaml/parseComposeRoot.ts'
+import { listDockerfileNames, readDockerfileStages } from '#core/compose/dockerfileStages.ts'
+import { listProxyConfigSources } from '#core/compose/proxyConfig.ts'
+import { normalizeMountSource } from '#core/compose/load/paths.ts'
+import { getPath, isRecord, textOf } from '#shared/util/json.ts'
 
 export interface ReferencedFiles {
   /** Files that the Compose loader may need: env files, configs, secrets, label files and credential specs. */

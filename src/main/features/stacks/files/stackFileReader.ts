@@ -1,12 +1,12 @@
 // Collects a stack's files from a local folder, within the size limits.
 import { open, readFile, stat } from 'node:fs/promises'
 import { posix, resolve } from 'node:path'
-import { AppError } from '../../../../shared/errors.ts'
-import type { MountListing, StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
-import { resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
-import { isInsideFolder } from '../../../core/platform/paths.ts'
+import { AppError } from '#shared/errors.ts'
+import type { MountListing, StackFile, StackSource } from '#shared/model/swarm/stack.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { decodeUtf16Yaml } from '#shared/text/utf16.ts'
+import { resolveLinks, type GitIndex } from '#core/git/gitIndex.ts'
+import { isInsideFolder } from '#core/platform/paths.ts'
 import { hashFolder } from './largeFolder.ts'
 import { createMountLister, type ListMount, type MountContents } from './listMount.ts'
 

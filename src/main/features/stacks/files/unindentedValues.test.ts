@@ -1,8 +1,8 @@
 // Docker ignores indentation inside quotes and brackets, so the loader and the file editors must too.
 import { describe, expect, it } from 'vitest'
-import { addConstraint } from '../../../../shared/compose/addConstraint.ts'
-import { stackSource } from '../../../../shared/model/swarm/stack.ts'
-import { loadStack } from '../../../core/compose/loadStack.ts'
+import { addConstraint } from '#shared/compose/addConstraint.ts'
+import { stackSource } from '#shared/model/swarm/stack.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
 import { declareExternalSecret } from './declareExternalSecret.ts'
 import { mergeYaml } from './mergeYaml.ts'
 import { findReferencedFiles } from './referencedFiles.ts'

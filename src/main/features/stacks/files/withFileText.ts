@@ -1,4 +1,4 @@
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 
 export const withFileText = (source: StackSource, path: string, text: string): StackSource => ({
   ...source,

@@ -1,9 +1,9 @@
 // Splits YAML source into keyed entries, so that a merge can combine the text of two files without reformatting it.
 import { isAlias, isCollection, isMap, isNode, isPair, isScalar, visit, type Node } from 'yaml'
-import { stableStringify } from '../../../../shared/util/json.ts'
-import { splitMount } from '../../../core/compose/resolve/shortSyntax.ts'
-import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { keyOf, plainOf, type PlainValue } from '../../../../shared/yaml/yamlNodes.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import { splitMount } from '#core/compose/resolve/shortSyntax.ts'
+import { YamlFile } from '#shared/yaml/yamlFile.ts'
+import { keyOf, plainOf, type PlainValue } from '#shared/yaml/yamlNodes.ts'
 
 export interface Style {
   readonly isMap: boolean

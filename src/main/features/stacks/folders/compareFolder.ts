@@ -1,7 +1,7 @@
 // Decides which files a deploy writes to a folder's volume, or deletes from it. The app's own files always stay.
-import type { FileChoices } from '../../../../shared/model/swarm/stack.ts'
-import type { Manifest } from '../../../core/compose/folderManifest.ts'
-import { isAtOrBelow } from '../../../core/compose/mountedFiles.ts'
+import type { FileChoices } from '#shared/model/swarm/stack.ts'
+import type { Manifest } from '#core/compose/folderManifest.ts'
+import { isAtOrBelow } from '#core/compose/mountedFiles.ts'
 
 export interface FolderVersions {
   readonly next: Manifest

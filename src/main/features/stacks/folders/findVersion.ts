@@ -1,8 +1,8 @@
 // Finds a version of a folder's files that has no snapshot, as after a rebuild, in the project or in its Git history.
 import { existsSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { GitLocation } from '../../../../shared/model/swarm/stack.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { GitLocation } from '#shared/model/swarm/stack.ts'
 import { StackFileReader } from '../files/stackFileReader.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { openLargeFolder, withProject, type FolderFiles } from './folderFiles.ts'

@@ -1,10 +1,10 @@
 // The plan's findings about the update of a folder's volume.
 import { posix } from 'node:path'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import { listMounts } from '../../../../shared/services/serviceSettings.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { listMounts } from '#shared/services/serviceSettings.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { listUpdatedFolders, type UpdatedFolder } from './updatedFolders.ts'
 import { toReplacedVolume } from './updateFolder.ts'
 

@@ -1,17 +1,13 @@
 // Runs a helper container that mounts a folder's volume and its copies on one node.
-import {
-  folderCopyLabel,
-  folderLabel,
-  folderSnapshotLabel,
-} from '../../../../shared/compose/folderVolumes.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { MountSpec } from '../../../../shared/services/dockerSpec.ts'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { folderDigestLabel, nameFromPath } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
-import { execInContainer } from '../../../core/docker/containerExec.ts'
-import { HELPER_IMAGES } from '../../../core/images/helperImage.ts'
-import { MOVE_HELPER_PREFIX } from '../../../core/containers/scratchContainers.ts'
+import { folderCopyLabel, folderLabel, folderSnapshotLabel } from '#shared/compose/folderVolumes.ts'
+import { AppError } from '#shared/errors.ts'
+import type { MountSpec } from '#shared/services/dockerSpec.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { folderDigestLabel, nameFromPath } from '#core/compose/adaptToSwarm/generatedNames.ts'
+import { execInContainer } from '#core/docker/containerExec.ts'
+import { HELPER_IMAGES } from '#core/images/helperImage.ts'
+import { MOVE_HELPER_PREFIX } from '#core/containers/scratchContainers.ts'
 import {
   detectSquash,
   findOwner,

@@ -3,7 +3,7 @@
 import { Readable } from 'node:stream'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { z } from 'zod'
-import type { Manifest } from '../../../core/compose/folderManifest.ts'
+import type { Manifest } from '#core/compose/folderManifest.ts'
 import { quoteBytes, runScript, type VolumeShell } from '../../storage/index.ts'
 import type { FolderChanges, FoundFiles } from './compareFolder.ts'
 

@@ -1,36 +1,36 @@
 // If a volume replaces a bind-mounted folder, the deploy copies the folder's files into the new volume.
-import { isBuildConstraint, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
-import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
+import { isBuildConstraint, parseBuiltImage } from '#shared/apps/localImages.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
 import { fromStackFiles, isSmall, withoutFiles, type FolderFiles } from './folderFiles.ts'
 import type { ProjectFolder } from './readProjectFolders.ts'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { PlanFinding, PlanItem, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { listMounts } from '../../../../shared/services/serviceSettings.ts'
-import type { ProposedService } from '../../../core/actions/proposal.ts'
-import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
-import { withModes } from '../../../core/compose/folderManifest.ts'
-import { cleanPath } from '../../../core/compose/load/paths.ts'
-import { inFolder, hasFolderContent, pathInFolder } from '../../../core/compose/mountedFiles.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { PlanFinding, PlanItem, StackSource } from '#shared/model/swarm/stack.ts'
+import { listMounts } from '#shared/services/serviceSettings.ts'
+import type { ProposedService } from '#core/actions/proposal.ts'
+import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { withModes } from '#core/compose/folderManifest.ts'
+import { cleanPath } from '#core/compose/load/paths.ts'
+import { inFolder, hasFolderContent, pathInFolder } from '#core/compose/mountedFiles.ts'
 import { runsOnce } from '../model/readStartOrder.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import {
   digestFiles,
   findCopyDigest,
   folderDigestLabel,
   nameFromPath,
-} from '../../../core/compose/adaptToSwarm/generatedNames.ts'
+} from '#core/compose/adaptToSwarm/generatedNames.ts'
 import {
   FOLDER_WAYS,
   folderChoiceId,
   folderCopyLabel,
   folderLabel,
   listFolderVersions,
-} from '../../../../shared/compose/folderVolumes.ts'
+} from '#shared/compose/folderVolumes.ts'
 import type { FillVolumeOptions } from '../../storage/index.ts'
 import { findEligibleNodes, replicaCount } from '../../services/index.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
-import type { VolumesByNode } from '../../../core/actions/actionTools.ts'
+import type { VolumesByNode } from '#core/actions/actionTools.ts'
 
 export interface VolumeFill extends Omit<FillVolumeOptions, 'files'> {
   readonly node: Pick<SwarmNode, 'id' | 'hostname'>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { sourceOf } from '../../../../testing/compose/swarmAdaptationFixture.ts'
-import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
-import { loadStack } from '../../../core/compose/loadStack.ts'
+import { sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
+import { adaptStack } from '#core/compose/adaptToSwarm/adaptStack.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
 import { fromStackFiles } from './folderFiles.ts'
 import { toProjectFolder } from './readProjectFolders.ts'
 

@@ -1,14 +1,14 @@
 // Collects the files that a plan can send for each of a project's mounted folders.
 import { posix } from 'node:path'
-import { folderLabel } from '../../../../shared/compose/folderVolumes.ts'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import { listMounts } from '../../../../shared/services/serviceSettings.ts'
-import { digestFiles, findCopyDigest } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
-import type { ComposeFile } from '../../../core/compose/composeFile.ts'
-import { digestMount, withModes } from '../../../core/compose/folderManifest.ts'
-import { cleanPath } from '../../../core/compose/load/paths.ts'
+import { folderLabel } from '#shared/compose/folderVolumes.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { listMounts } from '#shared/services/serviceSettings.ts'
+import { digestFiles, findCopyDigest } from '#core/compose/adaptToSwarm/generatedNames.ts'
+import type { ComposeFile } from '#core/compose/composeFile.ts'
+import { digestMount, withModes } from '#core/compose/folderManifest.ts'
+import { cleanPath } from '#core/compose/load/paths.ts'
 import {
   inFolder,
   isPlaceholder,
@@ -16,7 +16,7 @@ import {
   readMountedFiles,
   withoutModes,
   type MountedFiles,
-} from '../../../core/compose/mountedFiles.ts'
+} from '#core/compose/mountedFiles.ts'
 import { fromStackFiles, openLargeFolder, withoutFiles, type FolderFiles } from './folderFiles.ts'
 import { listUpdatedFolders } from './updatedFolders.ts'
 

@@ -1,8 +1,8 @@
 import { chmodSync, lstatSync, readlinkSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { needs } from '../../../../testing/platform/needs.ts'
-import { busybox, createFolderSwarm } from '../../../../testing/stacks/folderSwarm.ts'
+import { needs } from '#testing/platform/needs.ts'
+import { busybox, createFolderSwarm } from '#testing/stacks/folderSwarm.ts'
 
 const FILES = {
   'compose.yaml': 'services: { web: { image: php, volumes: [./www:/site] } }',

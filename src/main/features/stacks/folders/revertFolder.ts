@@ -1,5 +1,5 @@
 // Undoes the update of a folder's volume. It needs no earlier snapshot, because it saves the files that change.
-import { pluralize } from '../../../core/actions/previewText.ts'
+import { pluralize } from '#core/actions/previewText.ts'
 import { toMount, toSnapshot, type WithHelper } from './folderHelper.ts'
 import { applyChanges, readFiles, saveFiles } from './folderScripts.ts'
 import { updateFolder, type FolderUpdate } from './updateFolder.ts'

@@ -1,11 +1,11 @@
 // Brings a folder's files to a node: as a read-only copy, or as an update of the volume that a service writes to.
-import { AppError } from '../../../../shared/errors.ts'
-import { folderLabel } from '../../../../shared/compose/folderVolumes.ts'
-import type { MountSpec } from '../../../../shared/services/dockerSpec.ts'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { formatList, pluralize } from '../../../core/actions/previewText.ts'
-import { nameFromPath } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
-import { createTarStream } from '../../../core/docker/tar.ts'
+import { AppError } from '#shared/errors.ts'
+import { folderLabel } from '#shared/compose/folderVolumes.ts'
+import type { MountSpec } from '#shared/services/dockerSpec.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import { formatList, pluralize } from '#core/actions/previewText.ts'
+import { nameFromPath } from '#core/compose/adaptToSwarm/generatedNames.ts'
+import { createTarStream } from '#core/docker/tar.ts'
 import { createVolumeWithFiles, type VolumeShell } from '../../storage/index.ts'
 import type { VolumeFill } from './planVolumeFiles.ts'
 import {

@@ -1,8 +1,8 @@
 // Finds the volumes in which a stack's services expect a version of a folder's tracked files.
-import { listFolderVersions } from '../../../../shared/compose/folderVolumes.ts'
-import type { MountSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import { listMounts } from '../../../../shared/services/serviceSettings.ts'
-import { cleanPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { listFolderVersions } from '#shared/compose/folderVolumes.ts'
+import type { MountSpec, ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { listMounts } from '#shared/services/serviceSettings.ts'
+import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 
 export interface UpdatedFolder<Service = DesiredService> {

@@ -1,7 +1,7 @@
 // A deploy keeps an autoscaled service's current replica count and ignores the count in the Compose file.
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
-import { toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import type { StackRequests } from '#core/compose/buildDeployRequests.ts'
+import { toStartedSpec } from '#core/state/read/stoppedSpec.ts'
 import type { LiveService } from './readLiveSwarm.ts'
 
 /** Each entry is a service name or a service ID. */

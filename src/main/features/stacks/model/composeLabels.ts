@@ -1,6 +1,6 @@
 // Reads the labels of a service as they are written in a stack file, with their variables.
 import { isMap, isSeq } from 'yaml'
-import { keyOf, textOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { keyOf, textOf } from '#shared/yaml/yamlNodes.ts'
 
 export interface WrittenLabel {
   readonly key: string

@@ -5,10 +5,10 @@ import {
   isConfigFile,
   isNetworkFileSystem,
   type MountFacts,
-} from '../../../../shared/storage/classifyMount.ts'
-import { isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { recordOf, type Json } from '../../../../shared/util/json.ts'
-import { toMountFacts } from '../../../core/state/records/mountsRecord.ts'
+} from '#shared/storage/classifyMount.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import { recordOf, type Json } from '#shared/util/json.ts'
+import { toMountFacts } from '#core/state/records/mountsRecord.ts'
 import { mountsOf } from '../../services/index.ts'
 import type { NodeInspection } from './inspectNodes.ts'
 

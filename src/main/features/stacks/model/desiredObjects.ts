@@ -1,10 +1,10 @@
 // What a plan wants of each service, secret and config.
-import type { NewObjectName } from '../../../../shared/model/swarm/stack.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import type { Json } from '../../../core/compose/buildDeployRequests.ts'
+import type { NewObjectName } from '#shared/model/swarm/stack.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import type { Json } from '#core/compose/buildDeployRequests.ts'
 import type { LiveObject, LiveService } from './readLiveSwarm.ts'
-import type { ProposedService } from '../../../core/actions/proposal.ts'
-import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
+import type { ProposedService } from '#core/actions/proposal.ts'
+import type { ResolvedImage } from '#core/images/resolveImage.ts'
 
 export interface DesiredService extends Pick<
   ProposedService,

@@ -1,8 +1,8 @@
 // Lists the named volumes that services mount, with the options that Docker would create them with.
-import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
+import { maskOptions } from '#shared/storage/volumeOptions.ts'
 import { passwordFingerprint } from '../../storage/index.ts'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import type { MountSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import type { MountSpec, ServiceSpec } from '#shared/services/dockerSpec.ts'
 
 type Options = Readonly<Record<string, string>>
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { ComposeFile } from '../../../core/compose/composeFile.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { ComposeFile } from '#core/compose/composeFile.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import { findDeclaration } from './findDeclaration.ts'
 
 const text = 'services:\n  web: { image: nginx }\nnetworks:\n  back:\n    driver: overlay\n'

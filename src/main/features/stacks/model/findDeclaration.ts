@@ -1,8 +1,8 @@
 // Finds the line of a Compose file that declares a network, volume, secret or config, so that a warning or
 // error can link to that line.
-import type { ComposeLocation, PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import type { ComposeFile } from '../../../core/compose/composeFile.ts'
-import { engineName } from '../../../core/compose/convert/conversionContext.ts'
+import type { ComposeLocation, PlanFinding, StackSource } from '#shared/model/swarm/stack.ts'
+import type { ComposeFile } from '#core/compose/composeFile.ts'
+import { engineName } from '#core/compose/convert/conversionContext.ts'
 
 const sections = { network: 'networks', volume: 'volumes', secret: 'secrets', config: 'configs' } as const
 type DeclarationKind = keyof typeof sections

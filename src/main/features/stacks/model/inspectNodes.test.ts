@@ -1,11 +1,11 @@
 import { afterEach, beforeAll, expect, it } from 'vitest'
-import { sampleNode } from '../../../../testing/shared/samples.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
+import { sampleNode } from '#testing/shared/samples.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
 import { inspectNodes, type NodeQuery } from './inspectNodes.ts'
-import { stub } from '../../../../testing/stub.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { stub } from '#testing/stub.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

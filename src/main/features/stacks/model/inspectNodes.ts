@@ -1,28 +1,28 @@
 // Queries each node for the stack's volumes, networks, host paths and images, and for containers that use its ports.
 // Managers do not have this information. Slow nodes are skipped.
-import { folderDigestLabel } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
-import type { ActionTools, FoundVolume, VolumesByNode } from '../../../core/actions/actionTools.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { stackOf } from '../../../core/docker/fieldSchemas.ts'
+import { folderDigestLabel } from '#core/compose/adaptToSwarm/generatedNames.ts'
+import type { ActionTools, FoundVolume, VolumesByNode } from '#core/actions/actionTools.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { stackOf } from '#core/docker/fieldSchemas.ts'
 import {
   listNodeContainers,
   listNodeVolumes,
   toFillHelperName,
   type EngineContainer,
 } from '../../storage/index.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import { optionsWithDriver } from './desiredVolumes.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
-import { boundFolderOf } from '../../../../shared/storage/hostPaths.ts'
-import { inspectImage } from '../../../core/docker/api/images.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
-import { ipvsCheckScript } from '../../../core/nodeConnections/readSystemDetails.ts'
-import { COMPOSE_PROJECT_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { listRawNetworks } from '../../../core/docker/api/networks.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { HostPathInfo } from '#shared/storage/classifyMount.ts'
+import { boundFolderOf } from '#shared/storage/hostPaths.ts'
+import { inspectImage } from '#core/docker/api/images.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
+import { ipvsCheckScript } from '#core/nodeConnections/readSystemDetails.ts'
+import { COMPOSE_PROJECT_LABEL } from '#shared/util/dockerLabels.ts'
+import { listRawNetworks } from '#core/docker/api/networks.ts'
 import { parseLiveNetwork, type LiveNetwork } from './readLiveSwarm.ts'
-import { isReplaced, type ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
+import { isReplaced, type ProjectOnNode } from '#shared/model/swarm/runningProject.ts'
 import type { PortBinding } from '../../preflight/index.ts'
 
 /** Total timeout for inspecting all nodes. */

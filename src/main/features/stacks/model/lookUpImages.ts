@@ -1,9 +1,9 @@
 // Asks Docker to look up a stack's images in their registries. Each image is looked up once, with limited
 // concurrency.
-import type { Engine } from '../../../core/docker/engine.ts'
-import { lookUpImage, type ResolvedImage } from '../../../core/images/resolveImage.ts'
-import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { lookUpImage, type ResolvedImage } from '#core/images/resolveImage.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 
 const LOOKUP_TIMEOUT_MS = 15_000
 const CONCURRENCY = 6

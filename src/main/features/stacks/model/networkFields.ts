@@ -1,5 +1,5 @@
-import type { Json } from '../../../core/compose/buildDeployRequests.ts'
-import { getPath, listOf, recordOf, textOf } from '../../../../shared/util/json.ts'
+import type { Json } from '#core/compose/buildDeployRequests.ts'
+import { getPath, listOf, recordOf, textOf } from '#shared/util/json.ts'
 
 export const subnetsOf = (body: Json): string[] =>
   listOf(getPath(body, 'IPAM', 'Config')).map((each) => textOf(getPath(each, 'Subnet')))

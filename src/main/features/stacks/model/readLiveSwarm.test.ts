@@ -1,7 +1,7 @@
 // Services refer to the `host` network by a swarm-scoped ID that GET /networks does not list.
 import { afterEach, expect, it } from 'vitest'
-import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { canonicalizeSpec } from '../../../core/compose/canonicalizeSpec.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { canonicalizeSpec } from '#core/compose/canonicalizeSpec.ts'
 import { networkNames, readLiveSwarm } from './readLiveSwarm.ts'
 
 const { signal } = new AbortController()

@@ -1,14 +1,9 @@
 // Reads from service specs which services wait for which.
-import {
-  listAwaitedJobs,
-  AFTER_LABEL,
-  parseStartOrder,
-  type Dependency,
-} from '../../../../shared/compose/startOrder.ts'
-import { RUN_ONCE_LABEL } from '../../../../shared/model/swarm/service.ts'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import type { Gate } from '../../../core/actions/steps.ts'
+import { listAwaitedJobs, AFTER_LABEL, parseStartOrder, type Dependency } from '#shared/compose/startOrder.ts'
+import { RUN_ONCE_LABEL } from '#shared/model/swarm/service.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import type { Gate } from '#core/actions/steps.ts'
 
 /** By service name. It includes indirect dependencies, and has no cycles. */
 export type StartOrder = ReadonlyMap<string, ReadonlyMap<string, Dependency['condition']>>

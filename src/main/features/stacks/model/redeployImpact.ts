@@ -1,8 +1,8 @@
 // `docker stack deploy` updates every service, even an unchanged one. This module predicts what the update
 // does to an unchanged service: it can rerun a job, restart exited tasks or resume a paused update.
 import { z } from 'zod'
-import { isUpdateInProgress } from '../../../../shared/model/swarm/service.ts'
-import { text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
+import { isUpdateInProgress } from '#shared/model/swarm/service.ts'
+import { text, numberOrZero } from '#core/docker/fieldSchemas.ts'
 
 /** A service's status, as reported by GET /services?status=true. */
 export interface RuntimeStatus {

@@ -1,11 +1,11 @@
 // A deploy must never replace working registry credentials with unverified ones.
 import { expect, it } from 'vitest'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
-import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
+import type { ResolvedImage } from '#core/images/resolveImage.ts'
 import { hasNewerCredentials, keepsCredentials } from './serviceRegistryCredentials.ts'
 import { parseLiveService } from './readLiveSwarm.ts'
 import { planServices } from '../plan/planServices.ts'
-import { sampleService, sampleState, sampleTask } from '../../../../testing/state/samples.ts'
+import { sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
 
 const running = (image: string) =>
   parseLiveService({

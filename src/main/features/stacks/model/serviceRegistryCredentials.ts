@@ -1,8 +1,8 @@
 // Decides whether a deploy replaces a service's registry credentials with the credentials saved in Swarmdeck.
-import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
-import { parseImage } from '../../../core/docker/imageReference.ts'
+import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { parseImage } from '#core/docker/imageReference.ts'
 import { getRegistryAuthSource, type RegistryAuthSource } from '../../registries/index.ts'
-import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
+import type { ResolvedImage } from '#core/images/resolveImage.ts'
 import type { LiveService } from './readLiveSwarm.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 

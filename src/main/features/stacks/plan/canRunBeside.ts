@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { publishedPorts } from '../../services/index.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 import type { LiveService } from '../model/readLiveSwarm.ts'

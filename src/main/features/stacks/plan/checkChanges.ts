@@ -1,8 +1,8 @@
 // The third phase of a plan: runs the preflight and the stack's own checks on the changes, and lists all findings.
 import { posix } from 'node:path'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { proxyNetwork } from '../../../../shared/network/proxyService.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import { proxyNetwork } from '#shared/network/proxyService.ts'
 import { FILE_CODES, listRisks, runPreflight, toPlanFindings } from '../../preflight/index.ts'
 import { getAssignedPorts, planHostFolders, publishedPorts } from '../../services/index.ts'
 import { findPortCycles } from '../startOrder/movePublishedPort.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
-import { sampleService, sampleState } from '../../../../testing/state/samples.ts'
-import { source as sourceOf } from '../../../../testing/stacks/stackFixtures.ts'
+import { adaptStack } from '#core/compose/adaptToSwarm/adaptStack.ts'
+import { sampleService, sampleState } from '#testing/state/samples.ts'
+import { source as sourceOf } from '#testing/stacks/stackFixtures.ts'
 import { assertNotRunningWithCompose } from './checkOrigin.ts'
 
 const file = sourceOf('services: { web: { image: web } }')

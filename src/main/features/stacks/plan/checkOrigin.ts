@@ -1,11 +1,11 @@
 // Refuses to deploy a project under a name that belongs to something else.
-import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
-import { isOtherRepository } from '../../../../shared/compose/builtImages.ts'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { optionFix } from '../../../../shared/fix.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { parseBuiltImage } from '#shared/apps/localImages.ts'
+import { isOtherRepository } from '#shared/compose/builtImages.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import { optionFix } from '#shared/fix.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 
 export type ListComposeProjects = (

@@ -1,8 +1,8 @@
 // Compares a deployed secret with a value, although Swarm never returns a secret's value.
-import { updateObject } from '../../../core/docker/api/objects.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { isOutOfSequence } from '../../../core/docker/retryOnConflict.ts'
-import { toSwarmError } from '../../../core/docker/swarmError.ts'
+import { updateObject } from '#core/docker/api/objects.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { isOutOfSequence } from '#core/docker/retryOnConflict.ts'
+import { toSwarmError } from '#core/docker/swarmError.ts'
 import { matchesFingerprint, type SecretFingerprints } from '../model/secretFingerprints.ts'
 import type { LiveObject } from '../model/readLiveSwarm.ts'
 

@@ -1,11 +1,11 @@
 // Tests how a deploy plan compares a service with its current spec in Docker: which fields count as changed,
 // how the changes are displayed, and whether tasks restart.
 import { describe, expect, it } from 'vitest'
-import type { Json } from '../../../core/compose/buildDeployRequests.ts'
-import { canonicalizeSpec } from '../../../core/compose/canonicalizeSpec.ts'
+import type { Json } from '#core/compose/buildDeployRequests.ts'
+import { canonicalizeSpec } from '#core/compose/canonicalizeSpec.ts'
 import { digestsOf, findDrift, diffFields } from '../../services/fieldDiff.ts'
 import type { LiveService } from '../model/readLiveSwarm.ts'
-import { withPath } from '../../../../shared/util/json.ts'
+import { withPath } from '#shared/util/json.ts'
 import { serviceFields } from '../../services/serviceFields.ts'
 import { planService, type ServicePlanContext } from './planServices.ts'
 

@@ -2,11 +2,11 @@
 // the images. `compareStack` decides what changes, and `checkChanges` looks for problems with that. The later phases
 // read only details that depend on the changes, such as a migration's last run. Planning changes nothing in the swarm.
 import { randomUUID } from 'node:crypto'
-import { sortWorstFirst } from '../../../../shared/compose/planSummary.ts'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import type { ComposeFile } from '../../../core/compose/composeFile.ts'
+import { sortWorstFirst } from '#shared/compose/planSummary.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { PlanFinding, StackSource } from '#shared/model/swarm/stack.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import type { ComposeFile } from '#core/compose/composeFile.ts'
 import { portsConflict, publishedPorts } from '../../services/index.ts'
 import type { ImageBuild } from '../build/nameBuilds.ts'
 import { findLiveMarks } from '../revisions/liveMarks.ts'

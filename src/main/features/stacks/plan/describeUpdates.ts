@@ -1,8 +1,8 @@
 // A plan's notes on how a project's sites are updated.
-import { overlapChoiceId, portCheckChoiceId } from '../../../../shared/compose/projectRecord.ts'
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { withTaskSwitchOptions } from '../../../../shared/network/traefikOptions.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import { overlapChoiceId, portCheckChoiceId } from '#shared/compose/projectRecord.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import { withTaskSwitchOptions } from '#shared/network/traefikOptions.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { replicaCount } from '../../services/index.ts'
 import type { ComparedService } from './planServices.ts'
 import * as sites from './sites.ts'

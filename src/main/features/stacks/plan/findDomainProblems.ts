@@ -1,9 +1,9 @@
 // Checks the routes of a project's services, and describes the ones that change.
-import { listAddresses } from '../../../../shared/apps/appAddress.ts'
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { proxyNetwork, takesWebPort } from '../../../../shared/network/proxyService.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { applyRoutes } from '../../../core/compose/projectRoutes.ts'
+import { listAddresses } from '#shared/apps/appAddress.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import { proxyNetwork, takesWebPort } from '#shared/network/proxyService.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { applyRoutes } from '#core/compose/projectRoutes.ts'
 import {
   describeAccess,
   toRoutes,

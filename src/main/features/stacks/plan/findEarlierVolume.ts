@@ -1,10 +1,10 @@
 // A stack prefixes its volumes with its name, so it does not find the data of the Compose project or container that
 // it replaces. Unrelated applications share keys such as `data`, so a matching key alone is not evidence.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
-import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
-import { parseImage } from '../../../core/docker/imageReference.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { stripStackPrefix } from '#core/compose/export/stackFileKeys.ts'
+import { parseImage } from '#core/docker/imageReference.ts'
 import { findDesiredVolumes, type DesiredVolume } from '../model/desiredVolumes.ts'
 import type { NodeInspection, StandaloneVolume } from '../model/inspectNodes.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'

@@ -1,16 +1,16 @@
 // Compares the files of a deploy with the stack's earlier revisions.
-import { isOtherRepository } from '../../../../shared/compose/builtImages.ts'
-import { ENV_FILES_CHOICE, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { findDefaultFiles } from '../../../../shared/compose/defaultFiles.ts'
+import { isOtherRepository } from '#shared/compose/builtImages.ts'
+import { ENV_FILES_CHOICE, readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { PlanFinding, StackSource } from '#shared/model/swarm/stack.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { findDefaultFiles } from '#shared/compose/defaultFiles.ts'
 import { getSavedVariables } from '../revisions/inheritedVariables.ts'
-import { stableStringify } from '../../../../shared/util/json.ts'
+import { stableStringify } from '#shared/util/json.ts'
 import { findRecreatedSecrets } from '../revisions/recreatedSecrets.ts'
 import { findReplacedBuilds } from '../revisions/revisionImages.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import type { StackTools } from './stackTools.ts'
-import { describeUnavailableFiles, type StackRevision } from '../../../../shared/model/swarm/stack.ts'
+import { describeUnavailableFiles, type StackRevision } from '#shared/model/swarm/stack.ts'
 import type { Planning } from './planningPhases.ts'
 
 export function findHistoryProblems(

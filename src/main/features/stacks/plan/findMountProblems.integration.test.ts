@@ -1,7 +1,7 @@
 // These tests start the whole app and plan deploys against the demo cluster.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
+import type { StackPlan, StackSource } from '#shared/model/swarm/stack.ts'
+import { testApp, type TestApp } from '#testing/appFixture.ts'
 import * as hostFolders from '../../services/planHostFolders.ts'
 
 let app: TestApp

@@ -1,9 +1,9 @@
 // Finds volume mounts that Docker accepts but that would fail at runtime.
-import { withPath } from '../../../../shared/util/json.ts'
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { escapePassword, hasUnescapedPasswordComma } from '../../../../shared/storage/volumeOptions.ts'
-import type { MountSpec } from '../../../../shared/services/dockerSpec.ts'
-import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import { withPath } from '#shared/util/json.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import { escapePassword, hasUnescapedPasswordComma } from '#shared/storage/volumeOptions.ts'
+import type { MountSpec } from '#shared/services/dockerSpec.ts'
+import type { StackRequests } from '#core/compose/buildDeployRequests.ts'
 
 const MOUNTS = ['TaskTemplate', 'ContainerSpec', 'Mounts']
 const OPTIONS = ['VolumeOptions', 'DriverConfig', 'Options']

@@ -1,12 +1,12 @@
 // A node rejects a task if it has a local network with the same name as one of the task's overlay networks.
 // A manager lists only its own local networks.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { COMPOSE_PROJECT_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import { COMPOSE_PROJECT_LABEL } from '#shared/util/dockerLabels.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { StackRequests } from '#core/compose/buildDeployRequests.ts'
 import { findEligibleNodes } from '../../services/index.ts'
-import { isReplaced, type ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
+import { isReplaced, type ProjectOnNode } from '#shared/model/swarm/runningProject.ts'
 import { CONVERT_HINT } from '../../preflight/index.ts'
 import type { NodeInspection } from '../model/inspectNodes.ts'
 import type { LiveNetwork } from '../model/readLiveSwarm.ts'

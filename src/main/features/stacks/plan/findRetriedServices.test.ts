@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import type { StackPlan, StackRevision } from '../../../../shared/model/swarm/stack.ts'
-import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
-import { stub } from '../../../../testing/stub.ts'
+import type { StackPlan, StackRevision } from '#shared/model/swarm/stack.ts'
+import { revisionFixture } from '#testing/stacks/revisionFixture.ts'
+import { stub } from '#testing/stub.ts'
 import { findRetriedServices } from './findRetriedServices.ts'
 
 function deployed(verb: string, outcome: StackRevision['outcome'], ageMs = 0) {

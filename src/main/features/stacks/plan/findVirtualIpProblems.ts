@@ -1,9 +1,9 @@
 // Warns about services that would be unreachable by name. A service name resolves to a virtual IP, and a
 // node can forward traffic to that IP only if it has the ip_vs kernel module.
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { findNodesWithoutMesh } from '../../../core/state/health/routingMesh.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { findNodesWithoutMesh } from '#core/state/health/routingMesh.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import { runsOnce } from '../model/readStartOrder.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'

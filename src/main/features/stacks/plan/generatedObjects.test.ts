@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
-import { stub } from '../../../../testing/stub.ts'
+import { revisionFixture } from '#testing/stacks/revisionFixture.ts'
+import { stub } from '#testing/stub.ts'
 import type { LiveObject } from '../model/readLiveSwarm.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { findUnusedObjects, GENERATED_LABEL } from './generatedObjects.ts'

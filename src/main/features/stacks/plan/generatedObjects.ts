@@ -1,8 +1,8 @@
 // Marks the configs and secrets that Swarmdeck generates, and finds those that nothing needs anymore.
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { isLaterVersion, versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
-import { withPath } from '../../../../shared/util/json.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { isLaterVersion, versionOf } from '#shared/swarm/secretAndConfigVersions.ts'
+import { withPath } from '#shared/util/json.ts'
 import { versionOfLabel } from '../../secrets/index.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import type { DesiredObject } from '../model/desiredObjects.ts'

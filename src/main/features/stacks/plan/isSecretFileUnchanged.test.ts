@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { stub } from '../../../../testing/stub.ts'
+import { stub } from '#testing/stub.ts'
 import { createFingerprint, toFileKey } from '../model/secretFingerprints.ts'
 import { isSecretFileUnchanged } from './isSecretFileUnchanged.ts'
 

@@ -1,8 +1,8 @@
 // One installation rotates a secret, and a pipeline or another installation's rule deploys afterward.
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
-import { startSharedSwarm } from '../../../../testing/stacks/sharedSwarm.ts'
-import { testPipeline } from '../../../../testing/stacks/testPipeline.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
+import { testPipeline } from '#testing/stacks/testPipeline.ts'
 
 vi.setConfig({ testTimeout: 90_000 })
 

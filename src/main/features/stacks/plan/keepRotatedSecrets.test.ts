@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { stackSource } from '../../../../shared/model/swarm/stack.ts'
-import { loadStack } from '../../../core/compose/loadStack.ts'
+import { stackSource } from '#shared/model/swarm/stack.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { keepRotatedSecrets } from './keepRotatedSecrets.ts'
 import { parseLiveObject, parseLiveService } from '../model/readLiveSwarm.ts'

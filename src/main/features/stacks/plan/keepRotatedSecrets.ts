@@ -1,14 +1,14 @@
 // Prevents outdated files from undoing the rotation of a secret.
-import { AppError } from '../../../../shared/errors.ts'
-import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { AppError } from '#shared/errors.ts'
+import type { PlanFinding, StackSource } from '#shared/model/swarm/stack.ts'
 import {
   byVersion,
   isLaterVersion,
   nextVersionName,
   versionOf,
-} from '../../../../shared/swarm/secretAndConfigVersions.ts'
-import type { ComposeFile } from '../../../core/compose/composeFile.ts'
-import { engineName, scopedName } from '../../../core/compose/convert/conversionContext.ts'
+} from '#shared/swarm/secretAndConfigVersions.ts'
+import type { ComposeFile } from '#core/compose/composeFile.ts'
+import { engineName, scopedName } from '#core/compose/convert/conversionContext.ts'
 import { versionOfLabel } from '../../secrets/index.ts'
 import { declareExternalSecret } from '../files/declareExternalSecret.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'

@@ -1,11 +1,11 @@
 // upKeepEnv.integration.test.ts covers which values are kept.
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import type { Role } from '../../../../shared/access/access.ts'
-import { contract } from '../../../../shared/contract/index.ts'
-import { stackSource, type StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { localClient } from '../../../../shared/rpc/localClient.ts'
-import { testApp } from '../../../../testing/appFixture.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import type { Role } from '#shared/access/access.ts'
+import { contract } from '#shared/contract/index.ts'
+import { stackSource, type StackSource } from '#shared/model/swarm/stack.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 beforeAll(startFastClock)

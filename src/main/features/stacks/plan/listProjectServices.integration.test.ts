@@ -1,7 +1,7 @@
 import { beforeAll, expect, it, onTestFinished } from 'vitest'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { connectTestApp } from '../../../../testing/lab/labApp.ts'
-import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { connectTestApp } from '#testing/lab/labApp.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 beforeAll(startFastClock)
 

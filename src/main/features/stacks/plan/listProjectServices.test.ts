@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { stub } from '../../../../testing/stub.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { stub } from '#testing/stub.ts'
 import { listProjectServices } from './listProjectServices.ts'
 
 const toSource = (record: object | null): StackSource =>

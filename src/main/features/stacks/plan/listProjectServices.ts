@@ -1,7 +1,7 @@
 // Lists the existing services that a deploy changes or removes, with the mounts that a project leaves out.
-import { readProjectRecord, type ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { isSpecChange, type ProjectService, type Proposal } from '../../../core/actions/proposal.ts'
+import { readProjectRecord, type ProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { isSpecChange, type ProjectService, type Proposal } from '#core/actions/proposal.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { listSinceLastSuccess, type LiveRevisions } from '../revisions/runningRevisions.ts'
 import type { PendingPlan } from './pendingPlans.ts'

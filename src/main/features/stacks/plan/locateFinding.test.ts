@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { stackSource, type PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import { stackSource, type PlanFinding } from '#shared/model/swarm/stack.ts'
 import { createFindingLocator } from './locateFinding.ts'
 
 const base = `x-deploy: &deploy

@@ -1,9 +1,9 @@
 // Finds the line of the setting that a finding about a service refers to, and the edit that fixes it.
 import { isMap, type YAMLMap } from 'yaml'
-import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { createYamlReader, type YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { mapIn, pairOf, textOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
-import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
+import type { PlanFinding, StackSource } from '#shared/model/swarm/stack.ts'
+import { createYamlReader, type YamlFile } from '#shared/yaml/yamlFile.ts'
+import { mapIn, pairOf, textOf, valueOf } from '#shared/yaml/yamlNodes.ts'
+import { stripStackPrefix } from '#core/compose/export/stackFileKeys.ts'
 import { findLabel, readLabels } from '../model/composeLabels.ts'
 
 /** For each code, the keys that may be at fault. The first one that the service sets is used. */

@@ -1,10 +1,10 @@
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { toAppRecordLabel } from '../../../../shared/apps/appStateLabels.ts'
-import type { StackSourceInput } from '../../../../shared/model/swarm/stack.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { eventually } from '../../../../testing/lab/eventually.ts'
-import { renameNode, startHazardSwarm } from '../../../../testing/stacks/hazardSwarm.ts'
-import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
+import { toAppRecordLabel } from '#shared/apps/appStateLabels.ts'
+import type { StackSourceInput } from '#shared/model/swarm/stack.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { renameNode, startHazardSwarm } from '#testing/stacks/hazardSwarm.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 beforeAll(startFastClock)

@@ -1,8 +1,8 @@
 // Keeps pinned services with their data while another node has the same hostname.
-import { addConstraints } from '../../../../shared/compose/addConstraint.ts'
-import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { namesNode, resolveAmbiguousPin } from '../../../../shared/swarm/dataPin.ts'
-import { hostnameKey } from '../../../../shared/swarm/nodeIdentity.ts'
+import { addConstraints } from '#shared/compose/addConstraint.ts'
+import type { PlanFinding, StackSource } from '#shared/model/swarm/stack.ts'
+import { namesNode, resolveAmbiguousPin } from '#shared/swarm/dataPin.ts'
+import { hostnameKey } from '#shared/swarm/nodeIdentity.ts'
 import { replicaCount } from '../../services/index.ts'
 import { listPins, withoutPins } from '../files/translateProject.ts'
 import type { Planning } from './planningPhases.ts'

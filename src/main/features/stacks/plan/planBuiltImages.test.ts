@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { localImageName } from '../../../../shared/apps/localImages.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { byId, manager, nodeOf } from '../../../../testing/services/swarmFixtures.ts'
-import { stub } from '../../../../testing/stub.ts'
+import { localImageName } from '#shared/apps/localImages.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { byId, manager, nodeOf } from '#testing/services/swarmFixtures.ts'
+import { stub } from '#testing/stub.ts'
 import { planBuiltImages } from './planBuiltImages.ts'
 
 type Input = Parameters<typeof planBuiltImages>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { sampleNode } from '../../../../testing/shared/samples.ts'
-import { stub } from '../../../../testing/stub.ts'
+import { sampleNode } from '#testing/shared/samples.ts'
+import { stub } from '#testing/stub.ts'
 import { findIgnoredSecurityOptions } from './planChecks.ts'
 
 test.each([

@@ -1,8 +1,8 @@
 // Plans all work on a project's mounted folders: the first fill of their volumes, and their later updates.
-import type { PlanItem } from '../../../../shared/model/swarm/stack.ts'
-import { listMounts } from '../../../../shared/services/serviceSettings.ts'
-import { isAtOrBelow } from '../../../core/compose/mountedFiles.ts'
-import { withPath } from '../../../../shared/util/json.ts'
+import type { PlanItem } from '#shared/model/swarm/stack.ts'
+import { listMounts } from '#shared/services/serviceSettings.ts'
+import { isAtOrBelow } from '#core/compose/mountedFiles.ts'
+import { withPath } from '#shared/util/json.ts'
 import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
 import type { ObservedSwarm } from './observeSwarm.ts'
 import type { ComparedService } from './planServices.ts'

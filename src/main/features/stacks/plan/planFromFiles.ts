@@ -1,27 +1,27 @@
 // Loads a stack's files, creates a deploy plan from them, and keeps the plan in memory until it is deployed.
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import type {
   ComposeProblem,
   PlanFinding,
   StackCheck,
   StackPlan,
   StackSource,
-} from '../../../../shared/model/swarm/stack.ts'
-import { createStackLoader } from '../../../core/compose/loadInWorker.ts'
-import type { LoadResult } from '../../../core/compose/loadStack.ts'
+} from '#shared/model/swarm/stack.ts'
+import { createStackLoader } from '#core/compose/loadInWorker.ts'
+import type { LoadResult } from '#core/compose/loadStack.ts'
 import { findDeclaration } from '../model/findDeclaration.ts'
 import { createFindingLocator } from './locateFinding.ts'
 import { maskItems, findSecretValues } from '../revisions/maskVariables.ts'
 import { assertNoLostVariables } from '../revisions/inheritedVariables.ts'
 import type { PendingPlan } from './pendingPlans.ts'
-import { stableStringify } from '../../../../shared/util/json.ts'
+import { stableStringify } from '#shared/util/json.ts'
 import { pinToNodeIds } from './pinToNodeIds.ts'
 import { createDeployPlan, type PlanOptions } from './createDeployPlan.ts'
 import { matchesFingerprint } from '../model/secretFingerprints.ts'
 import { findBindMounts } from './planChecks.ts'
 import { describeCrlfScripts, isCrlfScript } from '../files/crlfScripts.ts'
 import { checkReplacement } from './replacement.ts'
-import type { ComposeFile } from '../../../core/compose/composeFile.ts'
+import type { ComposeFile } from '#core/compose/composeFile.ts'
 import {
   chooseObjectVersions,
   pinData,
@@ -32,8 +32,8 @@ import {
   type PlanRequest,
 } from './planningPhases.ts'
 import { findHistoryProblems } from './findHistoryProblems.ts'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import { withRoutes } from '../../../core/compose/projectRoutes.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import { withRoutes } from '#core/compose/projectRoutes.ts'
 import { planRoutes } from './planRoutes.ts'
 import { nameBuilds } from '../build/nameBuilds.ts'
 

@@ -1,9 +1,9 @@
 // Tests the warnings and errors that a deploy plan reports before anything is deployed.
 import { beforeAll, describe, expect, it } from 'vitest'
-import { sampleNode } from '../../../../testing/shared/samples.ts'
-import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
-import { sampleState } from '../../../../testing/state/samples.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { sampleNode } from '#testing/shared/samples.ts'
+import type { StackRequests } from '#core/compose/buildDeployRequests.ts'
+import { sampleState } from '#testing/state/samples.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 import {
   findModeChanges,
   findLongNames,

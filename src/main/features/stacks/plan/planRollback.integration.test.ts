@@ -1,7 +1,7 @@
 // A revision does not store a secret's file, even if the stack file also uses it for something else.
 import { beforeAll, expect, test } from 'vitest'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { startSharedSwarm } from '../../../../testing/stacks/sharedSwarm.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
 
 beforeAll(startFastClock)
 

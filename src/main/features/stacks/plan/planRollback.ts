@@ -1,7 +1,7 @@
 // Plans a rollback to an earlier revision, with the same checks as any other deploy.
-import { AppError } from '../../../../shared/errors.ts'
-import type { FileChoices, StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import type { DomainOptions } from '../../../../shared/compose/projectDomains.ts'
+import { AppError } from '#shared/errors.ts'
+import type { FileChoices, StackPlan, StackSource } from '#shared/model/swarm/stack.ts'
+import type { DomainOptions } from '#shared/compose/projectDomains.ts'
 import { hasAllValues, withInheritedVariables } from '../revisions/inheritedVariables.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import { planSource } from './planFromFiles.ts'
@@ -9,7 +9,7 @@ import { withCurrentPins } from '../storageNode/pinStack.ts'
 import { recoverValues } from './recoverValues.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import type { StackTools } from './stackTools.ts'
-import { describeUnavailableFiles } from '../../../../shared/model/swarm/stack.ts'
+import { describeUnavailableFiles } from '#shared/model/swarm/stack.ts'
 import type { PlanContext, PlanRequest } from './planningPhases.ts'
 
 export interface PlanRevisionOptions extends DomainOptions {

@@ -1,12 +1,12 @@
 // Domains of a project from Git, and of one that is too large to share. upDomain.integration.test.ts has the rest.
 import { randomBytes } from 'node:crypto'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { Access } from '../../../../shared/access/access.ts'
-import { action } from '../../../../shared/actions/index.ts'
-import { readRoute, type DomainOptions } from '../../../../shared/compose/projectDomains.ts'
-import { stackSource, type StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
-import { startSharedSwarm } from '../../../../testing/stacks/sharedSwarm.ts'
+import type { Access } from '#shared/access/access.ts'
+import { action } from '#shared/actions/index.ts'
+import { readRoute, type DomainOptions } from '#shared/compose/projectDomains.ts'
+import { stackSource, type StackSource } from '#shared/model/swarm/stack.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
 
 vi.setConfig({ testTimeout: 90_000 })
 

@@ -1,24 +1,19 @@
 // Gives a project's services their routes through Traefik. Each plan takes the domains from the stack's last revision
 // and not from its files, so that a rollback, a new commit and another clone all keep them.
-import { getProxyNetwork, listAddresses, portKey } from '../../../../shared/apps/appAddress.ts'
-import { optionFix } from '../../../../shared/fix.ts'
-import { readProjectRecord, type ProjectRoutes } from '../../../../shared/compose/projectRecord.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { ProxySettings } from '../../../../shared/model/apps/proxy.ts'
-import {
-  DOMAINS_LABEL,
-  pickHttpPort,
-  readRoute,
-  toRouterName,
-} from '../../../../shared/compose/projectDomains.ts'
-import { takesWebPort } from '../../../../shared/network/proxyService.ts'
-import { hides, listRankedRoutes, type RankedRoute } from '../../../../shared/network/routePriority.ts'
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import type { ComposeService } from '../../../core/compose/composeFile.ts'
-import { scopedName } from '../../../core/compose/convert/conversionContext.ts'
-import { findProxy } from '../../../core/proxy/findProxy.ts'
-import { routeLabels, type Proxy, type Route } from '../../../core/proxy/traefikLabels.ts'
+import { getProxyNetwork, listAddresses, portKey } from '#shared/apps/appAddress.ts'
+import { optionFix } from '#shared/fix.ts'
+import { readProjectRecord, type ProjectRoutes } from '#shared/compose/projectRecord.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ProxySettings } from '#shared/model/apps/proxy.ts'
+import { DOMAINS_LABEL, pickHttpPort, readRoute, toRouterName } from '#shared/compose/projectDomains.ts'
+import { takesWebPort } from '#shared/network/proxyService.ts'
+import { hides, listRankedRoutes, type RankedRoute } from '#shared/network/routePriority.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import type { ComposeService } from '#core/compose/composeFile.ts'
+import { scopedName } from '#core/compose/convert/conversionContext.ts'
+import { findProxy } from '#core/proxy/findProxy.ts'
+import { routeLabels, type Proxy, type Route } from '#core/proxy/traefikLabels.ts'
 import { readExposedPorts } from '../../portForwarding/index.ts'
 import type { Planning } from './planningPhases.ts'
 import { domainFinding, findDomainProblems } from './findDomainProblems.ts'

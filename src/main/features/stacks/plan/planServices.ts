@@ -1,12 +1,12 @@
 // Plans the changes to a stack's services by comparing each desired spec with the current spec in Docker.
-import type { PlanItem, StackPlan } from '../../../../shared/model/swarm/stack.ts'
-import { isUpdateInProgress } from '../../../../shared/model/swarm/service.ts'
-import { formatDuration } from '../../../../shared/text/units.ts'
-import { withObjectIds } from '../../../core/compose/convert/secretsAndConfigs.ts'
-import { imageOf, shouldResolveImage, serviceRequest } from '../../../core/compose/convert/updateSpec.ts'
-import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
-import { parseImage } from '../../../core/docker/imageReference.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { PlanItem, StackPlan } from '#shared/model/swarm/stack.ts'
+import { isUpdateInProgress } from '#shared/model/swarm/service.ts'
+import { formatDuration } from '#shared/text/units.ts'
+import { withObjectIds } from '#core/compose/convert/secretsAndConfigs.ts'
+import { imageOf, shouldResolveImage, serviceRequest } from '#core/compose/convert/updateSpec.ts'
+import type { StackRequests } from '#core/compose/buildDeployRequests.ts'
+import { parseImage } from '#core/docker/imageReference.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import {
   canonicalizeSpec,
   digestsOf,
@@ -21,12 +21,12 @@ import {
   type FieldDigests,
   type NetworkNames,
 } from '../../services/index.ts'
-import type { Proposal } from '../../../core/actions/proposal.ts'
+import type { Proposal } from '#core/actions/proposal.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
-import { stableStringify, withPath } from '../../../../shared/util/json.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import { isStoppedSpec, toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
-import { pluralize } from '../../../core/actions/previewText.ts'
+import { stableStringify, withPath } from '#shared/util/json.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { isStoppedSpec, toStartedSpec } from '#core/state/read/stoppedSpec.ts'
+import { pluralize } from '#core/actions/previewText.ts'
 import { hasNewerCredentials, keepsCredentials } from '../model/serviceRegistryCredentials.ts'
 import { type LiveService, networkNames, type LiveSwarm } from '../model/readLiveSwarm.ts'
 import type { LookedUpImage } from '../model/lookUpImages.ts'

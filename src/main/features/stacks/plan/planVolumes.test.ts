@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { passwordFingerprint } from '../../storage/shares/passwordFingerprint.ts'
-import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
+import { maskOptions } from '#shared/storage/volumeOptions.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 import type { LiveService } from '../model/readLiveSwarm.ts'
-import type { VolumesByNode } from '../../../core/actions/actionTools.ts'
+import type { VolumesByNode } from '#core/actions/actionTools.ts'
 import type { StandaloneVolume } from '../model/inspectNodes.ts'
-import { sampleTask } from '../../../../testing/state/samples.ts'
-import { stub } from '../../../../testing/stub.ts'
+import { sampleTask } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
 import { planVolumes, type VolumePlanContext } from './planVolumes.ts'
 
 const node = (hostname: string): SwarmNode => ({

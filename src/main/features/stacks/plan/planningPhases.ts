@@ -6,12 +6,12 @@ import type {
   StackPlan,
   StackSource,
   StorageChoices,
-} from '../../../../shared/model/swarm/stack.ts'
-import { engineName } from '../../../core/compose/convert/conversionContext.ts'
-import type { StackLoader } from '../../../core/compose/loadInWorker.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+} from '#shared/model/swarm/stack.ts'
+import { engineName } from '#core/compose/convert/conversionContext.ts'
+import type { StackLoader } from '#core/compose/loadInWorker.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { readNodeImages } from '../build/locateImages.ts'
 import type { LostVariables } from '../revisions/inheritedVariables.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
@@ -20,7 +20,7 @@ import { createFingerprint, toFileKey } from '../model/secretFingerprints.ts'
 import type { StackTools } from './stackTools.ts'
 import { collectFingerprints } from '../revisions/variableStore.ts'
 import { readLiveSwarm } from '../model/readLiveSwarm.ts'
-import type { Connection } from '../../../../shared/model/connection.ts'
+import type { Connection } from '#shared/model/connection.ts'
 import { isSecretValue } from './compareSecretValue.ts'
 import { isSecretFileUnchanged } from './isSecretFileUnchanged.ts'
 import {
@@ -33,12 +33,12 @@ import {
 import { versionConfigsAndSecrets } from './versionConfigsAndSecrets.ts'
 import { lookUpImages, type LookedUpImage } from '../model/lookUpImages.ts'
 import type { NodeQuery } from '../model/inspectNodes.ts'
-import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
+import type { ProjectOnNode } from '#shared/model/swarm/runningProject.ts'
 import { keepPins, pinStack } from '../storageNode/pinStack.ts'
 import type { Replacement } from './replacement.ts'
-import type { ComposeFile } from '../../../core/compose/composeFile.ts'
-import type { DomainOptions } from '../../../../shared/compose/projectDomains.ts'
-import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import type { ComposeFile } from '#core/compose/composeFile.ts'
+import type { DomainOptions } from '#shared/compose/projectDomains.ts'
+import { parseBuiltImage } from '#shared/apps/localImages.ts'
 
 export interface PlanRequest extends DomainOptions {
   readonly connectionId: string

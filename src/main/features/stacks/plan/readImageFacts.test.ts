@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { errorResponse, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { sampleNode } from '../../../../testing/shared/samples.ts'
-import { sampleState } from '../../../../testing/state/samples.ts'
+import { errorResponse, fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode } from '#testing/shared/samples.ts'
+import { sampleState } from '#testing/state/samples.ts'
 import { createPullStep } from '../build/pullStep.ts'
-import { runToEnd } from '../../../core/actions/steps.ts'
+import { runToEnd } from '#core/actions/steps.ts'
 import { readImageFacts } from './readImageFacts.ts'
 
 const node = sampleNode({ id: 'n1' })

@@ -1,11 +1,11 @@
 // A deploy can take a Compose project down and continue with its data. The composeProjects feature implements this.
-import type { Action } from '../../../../shared/actions/index.ts'
-import { sortWorstFirst } from '../../../../shared/compose/planSummary.ts'
-import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
-import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import type { SiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
-import type { Step } from '../../../core/actions/steps.ts'
+import type { Action } from '#shared/actions/index.ts'
+import { sortWorstFirst } from '#shared/compose/planSummary.ts'
+import type { ProjectOnNode } from '#shared/model/swarm/runningProject.ts'
+import type { PlanFinding, StackSource } from '#shared/model/swarm/stack.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { SiteGuard } from '#core/actions/siteCheckAfterDeploy.ts'
+import type { Step } from '#core/actions/steps.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 
 export interface Replacement {

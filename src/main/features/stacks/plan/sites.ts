@@ -1,16 +1,12 @@
 // Decides which of a project's services receive requests, and whether a second task can run beside the first.
-import {
-  overlapChoiceId,
-  portCheckChoiceId,
-  type ProjectRecord,
-} from '../../../../shared/compose/projectRecord.ts'
-import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
-import { readBeforeCommands } from '../../../../shared/compose/beforeCommands.ts'
-import { isDataStoreImage, isDatabasePort } from '../../../../shared/databases/databasePorts.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import { findStartFirstObstacles } from '../../../../shared/swarm/placement.ts'
-import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { overlapChoiceId, portCheckChoiceId, type ProjectRecord } from '#shared/compose/projectRecord.ts'
+import { databaseStorage } from '#shared/databases/databaseStorage.ts'
+import { readBeforeCommands } from '#shared/compose/beforeCommands.ts'
+import { isDataStoreImage, isDatabasePort } from '#shared/databases/databasePorts.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { findStartFirstObstacles } from '#shared/swarm/placement.ts'
+import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import type { ImageConfig } from '../../images/index.ts'
 import { replicaCount, toPlaceable } from '../../services/index.ts'
 import { runsOnce } from '../model/readStartOrder.ts'

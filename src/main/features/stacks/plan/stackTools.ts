@@ -1,12 +1,12 @@
 // The stores and lookups that stack actions depend on.
-import type { ImageUses } from '../../../core/store/imageUsageStore.ts'
+import type { ImageUses } from '#core/store/imageUsageStore.ts'
 import type { LastLocation, ShareProfiles } from '../../storage/index.ts'
-import type { GitDeps } from '../../../core/git/runGit.ts'
+import type { GitDeps } from '#core/git/runGit.ts'
 import type { PendingPlans } from './pendingPlans.ts'
 import type { NodeQuery, NodeInspection } from '../model/inspectNodes.ts'
 import type { AutoscaledServices } from '../model/autoscaledReplicas.ts'
 import type { StackStores } from '../revisions/revisionImportExport.ts'
-import type { Host } from '../../../core/hosts/host.ts'
+import type { Host } from '#core/hosts/host.ts'
 import type { SharedHistory } from '../sharedHistory/sharedHistory.ts'
 
 export interface StackTools extends StackStores {

@@ -1,10 +1,10 @@
 // The default health check and init process of a project's tasks. Changing one restarts the tasks.
 import { createHash } from 'node:crypto'
-import { ignoresStartInterval } from '../../../../shared/model/swarm/node.ts'
-import { STANDARD_PORTS } from '../../../../shared/databases/databasePorts.ts'
-import type { ContainerSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import { stableStringify, withPath } from '../../../../shared/util/json.ts'
-import { SECOND_NS } from '../../../../shared/util/unitSizes.ts'
+import { ignoresStartInterval } from '#shared/model/swarm/node.ts'
+import { STANDARD_PORTS } from '#shared/databases/databasePorts.ts'
+import type { ContainerSpec, ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { stableStringify, withPath } from '#shared/util/json.ts'
+import { SECOND_NS } from '#shared/util/unitSizes.ts'
 import { buildStartupCheck, isStartupCheck } from '../../images/index.ts'
 import { canonicalizeSpec } from '../../services/index.ts'
 import {

@@ -6,10 +6,10 @@ import {
   hostnameOf,
   toDefaultHostname,
   withBrokerHostname,
-} from '../../../../shared/databases/rabbitMq.ts'
-import type { PlanField } from '../../../../shared/model/swarm/stack.ts'
-import { withTaskSwitchOptions } from '../../../../shared/network/traefikOptions.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+} from '#shared/databases/rabbitMq.ts'
+import type { PlanField } from '#shared/model/swarm/stack.ts'
+import { withTaskSwitchOptions } from '#shared/network/traefikOptions.ts'
+import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { canonicalizeSpec, restartsTasks, serviceFields } from '../../services/index.ts'
 import { networkNames } from '../model/readLiveSwarm.ts'
 import { canRunTwice, isSite, needsMountsAlone, type ProjectService, type UpdateFacts } from './sites.ts'

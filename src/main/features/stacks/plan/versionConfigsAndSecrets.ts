@@ -2,19 +2,15 @@
 // deployed version has the same content, its name is reused. Otherwise the next unused version is chosen.
 // Versions are read from the swarm and not from the local deploy history, so every computer gets the same
 // result.
-import { renameSecretOrConfig } from '../../../../shared/compose/renameSecretOrConfig.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Connection } from '../../../../shared/model/connection.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import {
-  byVersion,
-  isLaterVersion,
-  nextVersionName,
-} from '../../../../shared/swarm/secretAndConfigVersions.ts'
-import { engineName } from '../../../core/compose/convert/conversionContext.ts'
-import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
-import type { LoadResult } from '../../../core/compose/loadStack.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { renameSecretOrConfig } from '#shared/compose/renameSecretOrConfig.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { byVersion, isLaterVersion, nextVersionName } from '#shared/swarm/secretAndConfigVersions.ts'
+import { engineName } from '#core/compose/convert/conversionContext.ts'
+import { usedObjects } from '#core/compose/convert/secretsAndConfigs.ts'
+import type { LoadResult } from '#core/compose/loadStack.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { versionOfLabel } from '../../secrets/index.ts'
 import { hasSecretValue } from './compareSecretValue.ts'
 import type { Planning } from './planningPhases.ts'

@@ -1,6 +1,6 @@
 // Finds the objects to remove with a stack. Also finds which of them are still used by services outside
 // the stack.
-import { ONE_OFF_LABEL } from '../../../../shared/model/swarm/service.ts'
+import { ONE_OFF_LABEL } from '#shared/model/swarm/service.ts'
 import type { LiveNetwork, LiveObject, LiveService, LiveSwarm } from '../model/readLiveSwarm.ts'
 
 export interface ObjectInUse {

@@ -1,9 +1,9 @@
 // Tests removing a stack when services outside the stack use some of its objects.
 import { afterEach, expect, it } from 'vitest'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
-import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
-import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
+import type { StepStatus } from '#core/actions/acceptedAction.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
 import { removeStack, type RemoveStackAction } from './removeStack.ts'
 import { stackRemovalPreview } from './stackRemovalPreview.ts'
 

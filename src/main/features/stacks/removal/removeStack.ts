@@ -5,9 +5,9 @@
 // 4. The selected volumes
 // 5. The variables in the shared history
 // Objects that are still in use are skipped and reported at the end.
-import { AppError } from '../../../../shared/errors.ts'
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { readLiveSwarm } from '../model/readLiveSwarm.ts'
 import { planStackRemoval, type StackRemoval } from './planStackRemoval.ts'
 import {
@@ -17,11 +17,11 @@ import {
   removeVolumesStep,
   type RemovalReport,
 } from './stackRemovalSteps.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
+import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import type { StackActionTools } from '../plan/stackActionTools.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { retryRequest } from '../../../core/actions/retryRequest.ts'
-import { runSteps, type Step } from '../../../core/actions/steps.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { retryRequest } from '#core/actions/retryRequest.ts'
+import { runSteps, type Step } from '#core/actions/steps.ts'
 import { deployInTurn, type AcceptedDeploy } from '../deploy/deployInTurn.ts'
 
 export type RemoveStackAction = ActionOf<'stack.remove'>

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
-import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { runSteps } from '../../../core/actions/steps.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StepStatus } from '#core/actions/acceptedAction.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
+import { runSteps } from '#core/actions/steps.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
 import { removeNetworksStep, removeVolumesStep, type RemovalReport } from './stackRemovalSteps.ts'
 
 /** A service in another stack. It is scaled to zero, so Docker does not consider its volume to be in use. */

@@ -1,8 +1,8 @@
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { testApp } from '../../../../testing/appFixture.ts'
-import { sleep, startFastClock } from '../../../../testing/fastClock.ts'
-import { testStack } from '../../../../testing/stacks/testStack.ts'
+import { AppError } from '#shared/errors.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { sleep, startFastClock } from '#testing/fastClock.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
 import * as objects from '../deploy/applyObjects.ts'
 import * as services from '../deploy/applyService.ts'
 

@@ -1,7 +1,7 @@
 // A failed deploy may or may not have reached Docker, and may have been rolled back since.
-import { readLiveStack } from '../../../core/compose/export/readLiveStack.ts'
-import type { LiveStack } from '../../../core/compose/export/deployedObjectSchemas.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { readLiveStack } from '#core/compose/export/readLiveStack.ts'
+import type { LiveStack } from '#core/compose/export/deployedObjectSchemas.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { canonicalizeSpec, findDrift, serviceFields } from '../../services/index.ts'
 import type { RevisionTable, StoredRevision } from './revisionTable.ts'
 

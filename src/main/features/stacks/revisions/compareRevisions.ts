@@ -1,9 +1,9 @@
 // Compares two revisions of a stack by the Docker specs that their files produce, so that differences in YAML
 // formatting are ignored.
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import type { PlanItem, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { loadStack } from '../../../core/compose/loadStack.ts'
-import { stackRequests, type Json, type StackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import type { PlanItem, StackSource } from '#shared/model/swarm/stack.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
+import { stackRequests, type Json, type StackRequests } from '#core/compose/buildDeployRequests.ts'
 import {
   canonicalizeSpec,
   diffFields,
@@ -11,11 +11,11 @@ import {
   type Fields,
   type FieldValue,
 } from '../../services/index.ts'
-import { recordOf, stableStringify, textOf } from '../../../../shared/util/json.ts'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { recordOf, stableStringify, textOf } from '#shared/util/json.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import { networkFields } from '../model/networkFields.ts'
 import { findDesiredVolumes } from '../model/desiredVolumes.ts'
-import type { ComposeFile } from '../../../core/compose/composeFile.ts'
+import type { ComposeFile } from '#core/compose/composeFile.ts'
 
 /** Convert both revisions with the same API version, so that only changes to the files show up. */
 const apiVersion = '1.51'

@@ -1,4 +1,4 @@
-import type { BuildLine } from '../../../../shared/model/apps/app.ts'
+import type { BuildLine } from '#shared/model/apps/app.ts'
 
 const MAX_LINES = 500
 const MAX_LINE_CHARS = 500

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { openMemoryDatabase } from '../../../core/store/database.ts'
-import { field, item, plan, source } from '../../../../testing/stacks/stackFixtures.ts'
-import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
+import { field, item, plan, source } from '#testing/stacks/stackFixtures.ts'
+import { revisionFixture } from '#testing/stacks/revisionFixture.ts'
 import { revisionTable } from './revisionTable.ts'
 
 test.each([

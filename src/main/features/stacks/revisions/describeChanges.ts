@@ -1,7 +1,7 @@
-import { describeBuild, withoutBuildFields } from '../../../../shared/compose/builtImages.ts'
-import type { PlanItem, StackPlan } from '../../../../shared/model/swarm/stack.ts'
-import { describeFields, joinFirstFew } from '../../../../shared/services/describeFields.ts'
-import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
+import { describeBuild, withoutBuildFields } from '#shared/compose/builtImages.ts'
+import type { PlanItem, StackPlan } from '#shared/model/swarm/stack.ts'
+import { describeFields, joinFirstFew } from '#shared/services/describeFields.ts'
+import { stripStackPrefix } from '#core/compose/export/stackFileKeys.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 
 const PAST_TENSE = { create: 'created', update: 'updated', replace: 'replaced', remove: 'removed' }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { rawNode } from '../../../../testing/engine/swarmObjects.ts'
-import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
-import { normalizeNode } from '../../../core/state/records/nodeRecord.ts'
+import { rawNode } from '#testing/engine/swarmObjects.ts'
+import { revisionFixture } from '#testing/stacks/revisionFixture.ts'
+import { normalizeNode } from '#core/state/records/nodeRecord.ts'
 import { createDeployLog } from './deployLog.ts'
 import { describeRevisions } from './describeRevisions.ts'
 

@@ -1,8 +1,8 @@
 // Adds the facts to a stack's revisions that depend on the other revisions, or on the swarm.
-import { isBuiltImage, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
-import type { StackRevision } from '../../../../shared/model/swarm/stack.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { Clusters } from '../../../core/state/clusters.ts'
+import { isBuiltImage, parseBuiltImage } from '#shared/apps/localImages.ts'
+import type { StackRevision } from '#shared/model/swarm/stack.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import type { Clusters } from '#core/state/clusters.ts'
 import { readLiveSwarm, type LiveSwarm } from '../model/readLiveSwarm.ts'
 import { selectKeptRevisions } from './keptRevisions.ts'
 import { findLiveMarks } from './liveMarks.ts'

@@ -1,6 +1,6 @@
 // People keep old passwords in the comments of env files, so comments stay out of the swarm.
-import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
-import { LITERAL_HEADER } from '../../../../shared/compose/parseEnvStatement.ts'
+import type { StackFile } from '#shared/model/swarm/stack.ts'
+import { LITERAL_HEADER } from '#shared/compose/parseEnvStatement.ts'
 import { splitEnvFile } from './stripSecretsFromFiles.ts'
 
 export type EnvStatement = ReturnType<typeof splitEnvFile>[number]

@@ -1,8 +1,8 @@
 // Tracks the settings of a folder's project that were changed in Swarmdeck, because a deploy from the folder undoes them.
-import { isBuildConstraint } from '../../../../shared/apps/localImages.ts'
-import { getProjectFolder } from '../../../../shared/compose/projectRecord.ts'
-import type { PlanField, PlanFinding, PlanItem, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { AppError } from '../../../../shared/errors.ts'
+import { isBuildConstraint } from '#shared/apps/localImages.ts'
+import { getProjectFolder } from '#shared/compose/projectRecord.ts'
+import type { PlanField, PlanFinding, PlanItem, StackSource } from '#shared/model/swarm/stack.ts'
+import { AppError } from '#shared/errors.ts'
 import type { FieldDigests } from '../../services/index.ts'
 import { compareRequests, loadStackRequests } from './compareRevisions.ts'
 import { describeChanges } from './describeChanges.ts'

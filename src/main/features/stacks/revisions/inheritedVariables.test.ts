@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { loadStack } from '../../../core/compose/loadStack.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
 import {
   withInheritedVariables,
   assertNoLostVariables,
@@ -8,7 +8,7 @@ import {
   type RevisionStores,
   hasAllValues,
 } from './inheritedVariables.ts'
-import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+import { revisionFixture } from '#testing/stacks/revisionFixture.ts'
 
 const createStores = (values: Readonly<Record<string, string>> | null) => ({
   revisions: {

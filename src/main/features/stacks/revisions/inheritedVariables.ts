@@ -2,12 +2,12 @@
 // Their values may be secret, so the main process adds them and never sends them to the renderer. A value
 // sent by the renderer overrides the saved value.
 import { isDeepStrictEqual } from 'node:util'
-import { AppError } from '../../../../shared/errors.ts'
-import type { StackCheck, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StackCheck, StackSource } from '#shared/model/swarm/stack.ts'
+import { dotEnvOf } from '#core/compose/load/loadFiles.ts'
 import type { RevisionTable, StoredRevision } from './revisionTable.ts'
 import type { VariableStore } from './variableStore.ts'
-import { loadStack } from '../../../core/compose/loadStack.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
 import { toStackRequests } from './compareRevisions.ts'
 
 export interface RevisionStores {

@@ -1,5 +1,5 @@
-import { isJob } from '../../../../shared/model/swarm/service.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { isJob } from '#shared/model/swarm/service.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
 /**

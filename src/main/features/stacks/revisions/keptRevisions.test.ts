@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { StackRevision } from '../../../../shared/model/swarm/stack.ts'
-import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+import type { StackRevision } from '#shared/model/swarm/stack.ts'
+import { revisionFixture } from '#testing/stacks/revisionFixture.ts'
 import { selectKeptRevisions } from './keptRevisions.ts'
 import { findPreviousRelease } from './previousRelease.ts'
 

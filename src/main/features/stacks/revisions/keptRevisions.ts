@@ -1,6 +1,6 @@
 import { findPreviousRelease } from './previousRelease.ts'
 import type { StoredRevision } from './revisionTable.ts'
-import { FILES_LABEL_PREFIX } from '../../../../shared/compose/folderVolumes.ts'
+import { FILES_LABEL_PREFIX } from '#shared/compose/folderVolumes.ts'
 
 const NEWEST_COUNT = 5
 

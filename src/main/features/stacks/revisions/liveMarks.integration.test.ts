@@ -1,10 +1,10 @@
 // Checks on the demo swarm which revision is live after good, failed and partial deploys.
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { startDemoEngine } from '../../../../demo/engine.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
-import { asMigration, orderedStack, waitingFor } from '../../../../testing/stacks/orderedStack.ts'
-import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
+import { asMigration, orderedStack, waitingFor } from '#testing/stacks/orderedStack.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
 beforeAll(startFastClock)

@@ -1,10 +1,10 @@
 // Masks the values of secret variables before a deploy plan is shown or stored. A value is masked in every
 // field that it was interpolated into, such as a service's command.
-import type { PlanField, PlanItem, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { Files } from '../../../core/compose/load/stackFileLookup.ts'
-import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
-import { escapeTemplate } from '../../../core/compose/swarmTemplates.ts'
-import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
+import type { PlanField, PlanItem, StackSource } from '#shared/model/swarm/stack.ts'
+import { Files } from '#core/compose/load/stackFileLookup.ts'
+import { dotEnvOf } from '#core/compose/load/loadFiles.ts'
+import { escapeTemplate } from '#core/compose/swarmTemplates.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
 import { MASKED_VALUE } from '../../services/index.ts'
 
 /** Values such as `1` or `true` are not masked. They reveal nothing, and they also occur in unrelated text. */

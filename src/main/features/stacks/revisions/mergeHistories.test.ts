@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+import { revisionFixture } from '#testing/stacks/revisionFixture.ts'
 import { mergeHistories } from './mergeHistories.ts'
 
 /** `a2@5` is revision `a` with the number 2 and the time 5. A trailing `*` marks it as shared. */

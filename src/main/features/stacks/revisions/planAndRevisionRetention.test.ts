@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { loadStack } from '../../../core/compose/loadStack.ts'
-import { openMemoryDatabase } from '../../../core/store/database.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
 import { PendingPlans, type PendingPlan } from '../plan/pendingPlans.ts'
 import { revisionTable, type RevisionDocument } from './revisionTable.ts'
 import { toStoredSource, withoutSecrets } from './stripSecretsFromFiles.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+import { revisionFixture } from '#testing/stacks/revisionFixture.ts'
 import { findPreviousRelease } from './previousRelease.ts'
 import { findReplacedBuilds } from './revisionImages.ts'
 import type { Outcome } from './revisionTable.ts'

@@ -1,5 +1,5 @@
 // Finds the revision that a rollback returns to by default.
-import { readDeployedProject } from '../../../core/compose/adaptToSwarm/deployedProject.ts'
+import { readDeployedProject } from '#core/compose/adaptToSwarm/deployedProject.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
 /**

@@ -1,6 +1,6 @@
 // Tracks which code a restore or an unfinished deploy has left in the volume of a project's folder.
-import { createFolderFinder } from '../../../../shared/compose/folderVolumes.ts'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { createFolderFinder } from '#shared/compose/folderVolumes.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import { listSinceLastSuccess } from './runningRevisions.ts'
 

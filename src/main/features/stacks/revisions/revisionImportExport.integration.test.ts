@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { keychain } from '../../../../testing/appFixture.ts'
-import { openMemoryDatabase } from '../../../core/store/database.ts'
-import { Secrets } from '../../../core/store/secrets.ts'
+import { keychain } from '#testing/appFixture.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
+import { Secrets } from '#core/store/secrets.ts'
 import { importRevisions } from './revisionImportExport.ts'
-import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+import { revisionFixture } from '#testing/stacks/revisionFixture.ts'
 import { revisionTable } from './revisionTable.ts'
 import { createFingerprintStore, createVariableStore } from './variableStore.ts'
 

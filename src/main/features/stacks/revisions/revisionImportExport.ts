@@ -1,7 +1,7 @@
 // Exports and imports stack revisions between Swarmdeck instances. Variables and secret fingerprints are
 // decrypted on export and encrypted again on import.
-import { AppError } from '../../../../shared/errors.ts'
-import type { TransferredRevision } from '../../../../shared/state/alwaysOn.ts'
+import { AppError } from '#shared/errors.ts'
+import type { TransferredRevision } from '#shared/state/alwaysOn.ts'
 import { revisionDocument, type StoredRevision, type RevisionTable } from './revisionTable.ts'
 import type { FingerprintStore, VariableStore } from './variableStore.ts'
 import { getSavedVariables } from './inheritedVariables.ts'

@@ -2,15 +2,10 @@
 import { randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { buildLine, type BuildLine } from '../../../../shared/model/apps/app.ts'
-import {
-  stackPlan,
-  stackRevision,
-  stackSource,
-  type StackRevision,
-} from '../../../../shared/model/swarm/stack.ts'
-import { hasInstanceExited, createInstanceId } from '../../../core/store/processInstance.ts'
-import { writeDurably, withStoreErrors } from '../../../core/store/database.ts'
+import { buildLine, type BuildLine } from '#shared/model/apps/app.ts'
+import { stackPlan, stackRevision, stackSource, type StackRevision } from '#shared/model/swarm/stack.ts'
+import { hasInstanceExited, createInstanceId } from '#core/store/processInstance.ts'
+import { writeDurably, withStoreErrors } from '#core/store/database.ts'
 import { describeChanges } from './describeChanges.ts'
 import { selectKeptRevisions } from './keptRevisions.ts'
 import { mergeHistories } from './mergeHistories.ts'

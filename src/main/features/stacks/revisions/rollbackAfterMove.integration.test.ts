@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from 'vitest'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { deployFromWindow, startDemoShop } from '../../../../testing/settled/templateFixture.ts'
-import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { deployFromWindow, startDemoShop } from '#testing/settled/templateFixture.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 beforeAll(startFastClock)
 

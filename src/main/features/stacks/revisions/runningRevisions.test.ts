@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import type { StackRevision } from '../../../../shared/model/swarm/stack.ts'
-import { canonicalizeSpec } from '../../../core/compose/canonicalizeSpec.ts'
+import type { StackRevision } from '#shared/model/swarm/stack.ts'
+import { canonicalizeSpec } from '#core/compose/canonicalizeSpec.ts'
 import { digestsOf } from '../../services/fieldDiff.ts'
 import type { LiveSwarm } from '../model/readLiveSwarm.ts'
-import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+import { revisionFixture } from '#testing/stacks/revisionFixture.ts'
 import { serviceFields } from '../../services/serviceFields.ts'
 import { findLiveRevisions } from './runningRevisions.ts'
 

@@ -1,7 +1,7 @@
 // Finds the revision that each service is currently running. After a failed, stopped or rolled-back deploy, the
 // services of a stack can be on different revisions.
 import { canonicalizeSpec, findDrift, serviceFields, type FieldDigests } from '../../services/index.ts'
-import { toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
+import { toStartedSpec } from '#core/state/read/stoppedSpec.ts'
 import { networkNames, type LiveSwarm } from '../model/readLiveSwarm.ts'
 import { isAutoscaled, type AutoscaledServices } from '../model/autoscaledReplicas.ts'
 import type { StoredRevision } from './revisionTable.ts'

@@ -1,14 +1,14 @@
 // Removes known and suspected secrets from a stack's files before the files are stored.
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import type { ComposeFile } from '../../../core/compose/composeFile.ts'
-import { bytesOf } from '../../../core/compose/load/decodeText.ts'
-import { parseEnvStatement } from '../../../../shared/compose/parseEnvStatement.ts'
-import { substituteLikeCompose } from '../../../core/compose/load/substituteVariables.ts'
-import { Files } from '../../../core/compose/load/stackFileLookup.ts'
-import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
-import { cleanPath } from '../../../core/compose/load/paths.ts'
-import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { StackFile, StackSource } from '#shared/model/swarm/stack.ts'
+import type { ComposeFile } from '#core/compose/composeFile.ts'
+import { bytesOf } from '#core/compose/load/decodeText.ts'
+import { parseEnvStatement } from '#shared/compose/parseEnvStatement.ts'
+import { substituteLikeCompose } from '#core/compose/load/substituteVariables.ts'
+import { Files } from '#core/compose/load/stackFileLookup.ts'
+import { dotEnvOf } from '#core/compose/load/loadFiles.ts'
+import { cleanPath } from '#core/compose/load/paths.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
 
 /** Returns the paths of the files that provide the content of secrets. Compose files are never included. */
 export function secretFilesOf({ read }: ComposeFile, source: StackSource): string[] {

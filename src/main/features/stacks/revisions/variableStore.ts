@@ -1,6 +1,6 @@
 // Stores the variables and secret fingerprints of revisions, encrypted.
 import { z } from 'zod'
-import { owners, type Secrets } from '../../../core/store/secrets.ts'
+import { owners, type Secrets } from '#core/store/secrets.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import type { SecretFingerprints } from '../model/secretFingerprints.ts'
 

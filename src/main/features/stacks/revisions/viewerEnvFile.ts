@@ -1,7 +1,7 @@
 // Reduces an env file to the values that a viewer may read. Comments often hold old passwords, so they are removed.
-import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
-import type { ComposeService } from '../../../core/compose/composeFile.ts'
-import { unescapeTemplate } from '../../../core/compose/swarmTemplates.ts'
+import type { StackFile } from '#shared/model/swarm/stack.ts'
+import type { ComposeService } from '#core/compose/composeFile.ts'
+import { unescapeTemplate } from '#core/compose/swarmTemplates.ts'
 import { splitEnvFile } from './stripSecretsFromFiles.ts'
 
 interface EnvFileView {

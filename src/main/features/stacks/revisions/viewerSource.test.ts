@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { stackSource } from '../../../../shared/model/swarm/stack.ts'
-import { stub } from '../../../../testing/stub.ts'
+import { stackSource } from '#shared/model/swarm/stack.ts'
+import { stub } from '#testing/stub.ts'
 import { getVisibleFiles } from './viewerSource.ts'
 
 function read(web: object, files: Record<string, string>, role = 'viewer', rest = {}) {

@@ -2,17 +2,17 @@
 // updating. It expires when the updates stop. Waiting deploys keep a ticket in the same way, and run in the order of
 // their requests, so that the latest request runs last.
 import { randomUUID } from 'node:crypto'
-import { AppError } from '../../../../shared/errors.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import { AppError } from '#shared/errors.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
 import {
   createInternalConfig,
   listInternalConfigs,
   relabelInternalConfig,
   removeInternalConfig,
   type InternalConfig,
-} from '../../../core/docker/api/internalConfigs.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { readManagerTime } from '../../../core/state/read/readManagerClock.ts'
+} from '#core/docker/api/internalConfigs.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readManagerTime } from '#core/state/read/readManagerClock.ts'
 import { toKey, toPlainLine } from './recordFormat.ts'
 
 export const LOCK_PREFIX = 'lock-'

@@ -6,8 +6,8 @@ import {
   listInternalConfigs,
   relabelInternalConfig,
   removeInternalConfig,
-} from '../../../core/docker/api/internalConfigs.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+} from '#core/docker/api/internalConfigs.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { ABANDONED_AFTER_MS } from './importRecords.ts'
 import {
   parseRecords,

@@ -1,5 +1,5 @@
 // Copies a stack's records into the local history.
-import { toShareableAddress } from '../../../core/git/gitAddress.ts'
+import { toShareableAddress } from '#core/git/gitAddress.ts'
 import type { StackStores } from '../revisions/revisionImportExport.ts'
 import { revisionDocument, type RevisionDocument, type StoredRevision } from '../revisions/revisionTable.ts'
 import { recordContent, sharedValues, unpack, type SharedValues, type SwarmRecord } from './recordFormat.ts'

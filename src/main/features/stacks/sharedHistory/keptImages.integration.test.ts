@@ -1,8 +1,8 @@
 import { beforeAll, expect, test } from 'vitest'
-import { connectTestApp } from '../../../../testing/lab/labApp.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { localClient } from '../../../../shared/rpc/localClient.ts'
-import { contract } from '../../../../shared/contract/index.ts'
+import { connectTestApp } from '#testing/lab/labApp.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { localClient } from '#shared/rpc/localClient.ts'
+import { contract } from '#shared/contract/index.ts'
 
 beforeAll(startFastClock)
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { listKeptImages } from './keptImages.ts'
 
 test('fails if one stack’s history cannot be read, because its revisions could need any image', async () => {

@@ -1,5 +1,5 @@
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import type { KeptImage } from '../../../core/actions/actionTools.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
+import type { KeptImage } from '#core/actions/actionTools.ts'
 import type { SharedHistory } from './sharedHistory.ts'
 import { selectKeptRevisions } from '../revisions/keptRevisions.ts'
 import type { RevisionTable } from '../revisions/revisionTable.ts'

@@ -1,7 +1,7 @@
 // Large files load in a worker, so this test cannot use the fast clock.
 import { randomBytes } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { startSharedSwarm } from '../../../../testing/stacks/sharedSwarm.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
 
 test('a revision that is too large for a config keeps only its labels', async () => {
   const { connect } = await startSharedSwarm()

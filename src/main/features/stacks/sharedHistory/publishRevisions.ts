@@ -3,8 +3,8 @@ import {
   createInternalConfig,
   relabelInternalConfig,
   removeInternalConfig,
-} from '../../../core/docker/api/internalConfigs.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+} from '#core/docker/api/internalConfigs.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { selectKeptRevisions } from '../revisions/keptRevisions.ts'
 import type { StackStores } from '../revisions/revisionImportExport.ts'
 import { ABANDONED_AFTER_MS, type StackRecords } from './importRecords.ts'

@@ -4,13 +4,8 @@ import { createHash } from 'node:crypto'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { z } from 'zod'
 import { MAX_OBJECT_BYTES } from '../../secrets/index.ts'
-import {
-  stackFile,
-  stackName,
-  stackRevision,
-  type StackRevision,
-} from '../../../../shared/model/swarm/stack.ts'
-import type { InternalConfig } from '../../../core/docker/api/internalConfigs.ts'
+import { stackFile, stackName, stackRevision, type StackRevision } from '#shared/model/swarm/stack.ts'
+import type { InternalConfig } from '#core/docker/api/internalConfigs.ts'
 import { revisionDocument, revisionStamps } from '../revisions/revisionTable.ts'
 
 const FORMAT = 1

@@ -1,12 +1,12 @@
 // A record omits the comments and unused values of env files. When a colleague's revision arrives, they are taken
 // from this installation's last version of each file.
 import { isDeepStrictEqual } from 'node:util'
-import { AppError } from '../../../../shared/errors.ts'
-import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { Files } from '../../../core/compose/load/stackFileLookup.ts'
-import { followsCompose, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import { isLiteralEnvFile } from '../../../../shared/compose/parseEnvStatement.ts'
-import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StackFile, StackSource } from '#shared/model/swarm/stack.ts'
+import { Files } from '#core/compose/load/stackFileLookup.ts'
+import { followsCompose, readProjectRecord } from '#shared/compose/projectRecord.ts'
+import { isLiteralEnvFile } from '#shared/compose/parseEnvStatement.ts'
+import { loadInWorker } from '#core/compose/loadInWorker.ts'
 import { findVariableName, withoutTrailingComment, type EnvStatement } from '../revisions/envComments.ts'
 import { toStackRequests } from '../revisions/compareRevisions.ts'
 import type { RevisionDocument } from '../revisions/revisionTable.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { stackSource, type StackSourceInput } from '../../../../shared/model/swarm/stack.ts'
-import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
-import { LITERAL_HEADER } from '../../../../shared/compose/parseEnvStatement.ts'
+import { stackSource, type StackSourceInput } from '#shared/model/swarm/stack.ts'
+import { revisionFixture } from '#testing/stacks/revisionFixture.ts'
+import { LITERAL_HEADER } from '#shared/compose/parseEnvStatement.ts'
 import { loadStackRequests } from '../revisions/compareRevisions.ts'
 import { toShareableContent } from './shareableContent.ts'
 

@@ -2,21 +2,21 @@ import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { stackSource } from '../../../../shared/model/swarm/stack.ts'
-import { engineAt } from '../../../../testing/engine/fakeEngine.ts'
-import { sleep, startFastClock } from '../../../../testing/fastClock.ts'
-import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
-import { startSharedSwarm } from '../../../../testing/stacks/sharedSwarm.ts'
-import { testStack } from '../../../../testing/stacks/testStack.ts'
+import { stackSource } from '#shared/model/swarm/stack.ts'
+import { engineAt } from '#testing/engine/fakeEngine.ts'
+import { sleep, startFastClock } from '#testing/fastClock.ts'
+import { TestRepository } from '#testing/stacks/repositoryFixture.ts'
+import { startSharedSwarm } from '#testing/stacks/sharedSwarm.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
 import {
   createInternalConfig,
   listInternalConfigs,
   removeInternalConfig,
-} from '../../../core/docker/api/internalConfigs.ts'
+} from '#core/docker/api/internalConfigs.ts'
 import { expireRecords } from './expireRecords.ts'
 import { DISABLED_NAME, RECORD_PREFIX, toConfigName, withLabelPrefix } from './recordFormat.ts'
 import { z } from 'zod'
-import { keychain } from '../../../../testing/appFixture.ts'
+import { keychain } from '#testing/appFixture.ts'
 
 beforeAll(startFastClock)
 

@@ -1,15 +1,15 @@
 // Keeps the local history of each stack and its records in the swarm in sync.
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { waitAtMost, withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { Core } from '../../../core/core.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { waitAtMost, withTimeout } from '#shared/util/withTimeout.ts'
+import type { Core } from '#core/core.ts'
 import {
   createInternalConfig,
   listInternalConfigs,
   removeInternalConfig,
-} from '../../../core/docker/api/internalConfigs.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import type { Log } from '../../../core/deps.ts'
-import type { ClusterFeed } from '../../../core/state/clusterFeed.ts'
+} from '#core/docker/api/internalConfigs.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
+import type { Log } from '#core/deps.ts'
+import type { ClusterFeed } from '#core/state/clusterFeed.ts'
 import type { StackStores } from '../revisions/revisionImportExport.ts'
 import { DeployLock, isLockExpired, LOCK_PREFIX } from './deployLock.ts'
 import { deleteValues, expireRecords } from './expireRecords.ts'

@@ -1,4 +1,4 @@
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import type { SharedHistory } from './sharedHistory.ts'
 
 const MAX_PARALLEL_STACKS = 4

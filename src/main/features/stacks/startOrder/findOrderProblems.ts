@@ -1,8 +1,8 @@
 // Finds the start orders that a deploy cannot follow.
-import { AFTER_LABEL, findCycle } from '../../../../shared/compose/startOrder.ts'
-import { isJob, RUN_ONCE_LABEL, runsToCompletion } from '../../../../shared/model/swarm/service.ts'
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { normalizeService } from '../../../core/state/records/serviceRecord.ts'
+import { AFTER_LABEL, findCycle } from '#shared/compose/startOrder.ts'
+import { isJob, RUN_ONCE_LABEL, runsToCompletion } from '#shared/model/swarm/service.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import { normalizeService } from '#core/state/records/serviceRecord.ts'
 import { findPortOwners } from './movePublishedPort.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 import { readDependencies } from '../model/readStartOrder.ts'

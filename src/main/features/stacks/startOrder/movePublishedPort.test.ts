@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { Json } from '../../../core/compose/buildDeployRequests.ts'
+import type { Json } from '#core/compose/buildDeployRequests.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 import { parseLiveService } from '../model/readLiveSwarm.ts'
 import { findPortCycles, groupInPortOrder } from './movePublishedPort.ts'

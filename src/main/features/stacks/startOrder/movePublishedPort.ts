@@ -1,11 +1,11 @@
 // Moves a published port from one service in a stack to another. SwarmKit rejects a port that is in use,
 // so the service that gives up the port must be updated first.
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { getDockerMessage } from '../../../core/docker/toAppError.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import type { PlanFinding } from '#shared/model/swarm/stack.ts'
+import { getDockerMessage } from '#core/docker/toAppError.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { portsConflict, publishedPorts } from '../../services/index.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
-import { retry } from '../../../core/jobs/waitUntil.ts'
+import { retry } from '#core/jobs/waitUntil.ts'
 
 type ServiceUpdate = Pick<DesiredService, 'name' | 'spec' | 'live'>
 

@@ -1,10 +1,10 @@
 // Works out what each service's step in a deploy waits for: its dependencies, and the owners of its new ports.
-import { findCycle } from '../../../../shared/compose/startOrder.ts'
-import type { Gate, Step } from '../../../core/actions/steps.ts'
+import { findCycle } from '#shared/compose/startOrder.ts'
+import type { Gate, Step } from '#core/actions/steps.ts'
 import { findReplacedServers } from '../../preflight/index.ts'
 import { findPortOwners, groupInPortOrder } from './movePublishedPort.ts'
 import type { ServiceChanges, DesiredService } from '../model/desiredObjects.ts'
-import { listMounts } from '../../../../shared/services/serviceSettings.ts'
+import { listMounts } from '#shared/services/serviceSettings.ts'
 import { findMigrations, readStartOrder, runsOnce, toGates } from '../model/readStartOrder.ts'
 
 export function orderSteps({ services, folderUpdates = [], ...pending }: ServiceChanges) {

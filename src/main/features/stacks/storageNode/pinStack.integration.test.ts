@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { stackSource } from '../../../../shared/model/swarm/stack.ts'
-import { serviceChange } from '../../../../shared/services/serviceChange.ts'
-import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { testStack } from '../../../../testing/stacks/testStack.ts'
+import { stackSource } from '#shared/model/swarm/stack.ts'
+import { serviceChange } from '#shared/services/serviceChange.ts'
+import { testApp, type TestApp } from '#testing/appFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { testStack } from '#testing/stacks/testStack.ts'
 
 let app: TestApp
 let connectionId: string

@@ -1,21 +1,16 @@
 // Writes the storage nodes into a stack's files.
-import { addConstraint, addConstraints } from '../../../../shared/compose/addConstraint.ts'
-import type { PlanFinding, StackSource, StorageChoices } from '../../../../shared/model/swarm/stack.ts'
-import type { ComposeFile } from '../../../core/compose/composeFile.ts'
+import { addConstraint, addConstraints } from '#shared/compose/addConstraint.ts'
+import type { PlanFinding, StackSource, StorageChoices } from '#shared/model/swarm/stack.ts'
+import type { ComposeFile } from '#core/compose/composeFile.ts'
 import type { LiveSwarm } from '../model/readLiveSwarm.ts'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { loadStackRequests, toStackRequests } from '../revisions/compareRevisions.ts'
 import { chooseStorageNodes, storageWarning, type StorageDeps } from './chooseStorageNodes.ts'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import {
-  essentialLocalData,
-  localData,
-  writtenLocalData,
-  type Service,
-} from '../../../../shared/model/swarm/service.ts'
-import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
-import { isPinned, namesNode, ownConstraints } from '../../../../shared/swarm/dataPin.ts'
-import type { Json } from '../../../../shared/util/json.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import { essentialLocalData, localData, writtenLocalData, type Service } from '#shared/model/swarm/service.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { isPinned, namesNode, ownConstraints } from '#shared/swarm/dataPin.ts'
+import type { Json } from '#shared/util/json.ts'
 import { replicaCount, summarizeSpec } from '../../services/index.ts'
 import { listPins, withoutPins } from '../files/translateProject.ts'
 import { constraintsOf, findStorageGroups, type StorageState } from '../model/storageGroups.ts'

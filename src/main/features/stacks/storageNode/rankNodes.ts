@@ -1,5 +1,5 @@
 // Orders the nodes that could store a group's data.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import {
   addToLoad,
   emptyLoad,
@@ -7,11 +7,11 @@ import {
   hostPortsOf,
   type Load,
   type Placeable,
-} from '../../../../shared/swarm/placement.ts'
-import { byName } from '../../../../shared/text/naturalSort.ts'
-import { withPath } from '../../../../shared/util/json.ts'
-import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
-import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
+} from '#shared/swarm/placement.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import { withPath } from '#shared/util/json.ts'
+import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import type { ResolvedImage } from '#core/images/resolveImage.ts'
 import { mountsOf, replicaCount, toPlaceable } from '../../services/index.ts'
 import type { NodeInspection } from '../model/inspectNodes.ts'
 import { findCopy, type Copy } from '../model/dataMounts.ts'

@@ -1,13 +1,13 @@
 // Provides the URLs and first-login instructions for a stack that was created from a template.
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { UNCHECKED_FIRST_VISIT, type StackFirstVisit } from '../../../../shared/model/apps/template.ts'
-import { publishedPortUrl } from '../../../../shared/network/publishedPortUrl.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { UNCHECKED_FIRST_VISIT, type StackFirstVisit } from '#shared/model/apps/template.ts'
+import { publishedPortUrl } from '#shared/network/publishedPortUrl.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import type { TemplateOrigin, Template } from './template.ts'
-import { isDatabasePort } from '../../../../shared/databases/databasePorts.ts'
-import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'
-import { findRouteUrls } from '../../../core/state/findRouteUrls.ts'
+import { isDatabasePort } from '#shared/databases/databasePorts.ts'
+import { findRunningNodes } from '#core/state/findRunningNodes.ts'
+import { findRouteUrls } from '#core/state/findRouteUrls.ts'
 import { orderSiteNodes } from './siteNodes.ts'
 
 /**

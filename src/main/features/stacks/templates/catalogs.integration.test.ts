@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import type { TemplateAnswers } from '../../../../shared/model/apps/template.ts'
-import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
-import { loadStack } from '../../../core/compose/loadStack.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import type { TemplateAnswers } from '#shared/model/apps/template.ts'
+import { testApp, type TestApp } from '#testing/appFixture.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
 import { parsePortainerCatalog } from './portainer.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { loadStack } from '../../../core/compose/loadStack.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
 import { defineTemplate } from './defineTemplate.ts'
 import { fillTemplate } from './fillTemplate.ts'
 import { upgradeTemplate } from './upgradeTemplate.ts'

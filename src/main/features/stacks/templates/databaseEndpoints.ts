@@ -1,8 +1,8 @@
 import { parseDocument } from 'yaml'
-import { setDnsrr } from '../../../../shared/compose/setDnsrr.ts'
-import { isDatabaseImage } from '../../../../shared/databases/databasePorts.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { loadStack } from '../../../core/compose/loadStack.ts'
+import { setDnsrr } from '#shared/compose/setDnsrr.ts'
+import { isDatabaseImage } from '#shared/databases/databasePorts.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
 
 /**
  * Gives unpublished databases `dnsrr`, because a virtual IP drops connections that are idle for 15 minutes.

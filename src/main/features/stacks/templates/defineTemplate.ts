@@ -7,7 +7,7 @@ import {
   type TemplateEntry,
   type TEMPLATE_CATEGORIES,
   type TemplateField,
-} from '../../../../shared/model/apps/template.ts'
+} from '#shared/model/apps/template.ts'
 import { DIGEST_ALIASES } from './digestAliases.ts'
 import { generateValue } from './generateValue.ts'
 import {

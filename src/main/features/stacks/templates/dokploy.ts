@@ -2,13 +2,9 @@
 // variables, domains, environment values and files.
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml'
 import { z } from 'zod'
-import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
-import {
-  templateField,
-  UNCHECKED_FIRST_VISIT,
-  type TemplateField,
-} from '../../../../shared/model/apps/template.ts'
-import { escapeDollars } from '../../../../shared/compose/parseEnvStatement.ts'
+import type { StackFile } from '#shared/model/swarm/stack.ts'
+import { templateField, UNCHECKED_FIRST_VISIT, type TemplateField } from '#shared/model/apps/template.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { generateValue } from './generateValue.ts'
 import { parseLenientToml } from './lenientToml.ts'
 import {

@@ -1,7 +1,7 @@
 // Generates values for Dokploy-style helpers such as `password:32`, `base64:64` and `uuid`.
 import { createHmac, randomBytes, randomInt, randomUUID } from 'node:crypto'
 import { hashSync } from 'bcryptjs'
-import { randomText } from '../../../../shared/util/randomText.ts'
+import { randomText } from '#shared/util/randomText.ts'
 
 const passwordAlphabet = 'abcdefghijklmnopqrstuvwxyz0123456789'
 const JWT_EXPIRY_SECONDS = Date.UTC(2030, 0, 1) / 1000

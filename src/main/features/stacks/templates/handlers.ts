@@ -1,5 +1,5 @@
-import type { Handlers } from '../../../../shared/contract/index.ts'
-import type { Core } from '../../../core/core.ts'
+import type { Handlers } from '#shared/contract/index.ts'
+import type { Core } from '#core/core.ts'
 import type { Catalogs } from './catalogs.ts'
 import { fillTemplate } from './fillTemplate.ts'
 import { loadBuiltInTemplates, type TemplateLibrary } from './templateLibrary.ts'

@@ -1,6 +1,6 @@
 import { isMap, parseDocument } from 'yaml'
-import { LOG_LIMIT } from '../../../../shared/services/logLimit.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { LOG_LIMIT } from '#shared/services/logLimit.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 
 /** Limits the logs of each service that has no log settings. */
 export function withLogLimits(source: StackSource): StackSource {

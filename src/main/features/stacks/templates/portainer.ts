@@ -1,9 +1,9 @@
 // Reads Portainer's `templates.json`. Each entry is a single container or points to a Compose file in a repository.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { UNCHECKED_FIRST_VISIT, type TemplateField } from '../../../../shared/model/apps/template.ts'
-import { isLocalRepository } from '../../../core/git/gitAddress.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { UNCHECKED_FIRST_VISIT, type TemplateField } from '#shared/model/apps/template.ts'
+import { isLocalRepository } from '#core/git/gitAddress.ts'
 import { containerToCompose, toVariableName } from './portainerContainer.ts'
 import { digestOf, summarizeCompose, type Template, type RenderOptions } from './template.ts'
 

@@ -1,7 +1,7 @@
 // Converts a Portainer container template to a Compose file with one service.
 import { stringify } from 'yaml'
 import { z } from 'zod'
-import { templateField, type TemplateField } from '../../../../shared/model/apps/template.ts'
+import { templateField, type TemplateField } from '#shared/model/apps/template.ts'
 
 const container = z.object({
   image: z.string().min(1),

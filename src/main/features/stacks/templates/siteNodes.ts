@@ -1,4 +1,4 @@
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 
 /**
  * Orders the nodes for a site without a domain: the node with the data, then the managers. The site's settings

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto'
 import { parse } from 'yaml'
 import { z } from 'zod'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import type { FirstVisit, TemplateAnswers, TemplateEntry } from '../../../../shared/model/apps/template.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import type { FirstVisit, TemplateAnswers, TemplateEntry } from '#shared/model/apps/template.ts'
 
 /** A web endpoint of the app. */
 export interface Site {

@@ -1,11 +1,11 @@
 // Looks up built-in templates and catalog templates. Also reads the cluster details needed to fill in a
 // template.
-import { findProxy } from '../../../core/proxy/findProxy.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { StackFirstVisit } from '../../../../shared/model/apps/template.ts'
-import type { Clusters } from '../../../core/state/clusters.ts'
-import { readService } from '../../../core/state/read/rawService.ts'
-import type { AllNodeConnections } from '../../../core/nodeConnections/nodeConnectionManager.ts'
+import { findProxy } from '#core/proxy/findProxy.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StackFirstVisit } from '#shared/model/apps/template.ts'
+import type { Clusters } from '#core/state/clusters.ts'
+import { readService } from '#core/state/read/rawService.ts'
+import type { AllNodeConnections } from '#core/nodeConnections/nodeConnectionManager.ts'
 import type { RevisionTable } from '../revisions/revisionTable.ts'
 import type { Catalogs } from './catalogs.ts'
 import type { TemplateTarget } from './fillTemplate.ts'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import { sourceOf } from '../../../../testing/compose/swarmAdaptationFixture.ts'
-import { loadStack } from '../../../core/compose/loadStack.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import { sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
+import { loadStack } from '#core/compose/loadStack.ts'
 import { translateTemplate } from './translateTemplate.ts'
 
 const site = { service: 'app', port: 80, path: '', domain: '', published: 8080 }

@@ -1,8 +1,8 @@
 // Translates a template like any other project, and makes the choices that its form does not offer.
-import { PROJECT_KEY } from '../../../../shared/compose/projectRecord.ts'
-import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
-import type { AdaptChoices, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { getPath } from '../../../../shared/util/json.ts'
+import { PROJECT_KEY } from '#shared/compose/projectRecord.ts'
+import { parseComposeRoot } from '#shared/yaml/parseComposeRoot.ts'
+import type { AdaptChoices, StackSource } from '#shared/model/swarm/stack.ts'
+import { getPath } from '#shared/util/json.ts'
 import { translateProject } from '../files/translateProject.ts'
 import type { RenderedTemplate } from './template.ts'
 

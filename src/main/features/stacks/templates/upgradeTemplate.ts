@@ -1,6 +1,6 @@
 // Upgrades a stack to the current version of its template, keeping the user's edits.
-import { byName } from '../../../../shared/text/naturalSort.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { byName } from '#shared/text/naturalSort.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import {
   mergeStackFiles,
   type FindBase,

@@ -1,13 +1,13 @@
 // Warns about an image that may run chown. Only a write shows whether an export squashes root, and a preview
 // must not write, so it relies on the share's last test.
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
-import { getPath, listOf, textOf } from '../../../../shared/util/json.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { consequence } from '../../../core/actions/previewText.ts'
-import { inspectContainer } from '../../../core/docker/api/containers.ts'
-import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { volumeKind } from '#shared/storage/shareOptions.ts'
+import { getPath, listOf, textOf } from '#shared/util/json.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import { consequence } from '#core/actions/previewText.ts'
+import { inspectContainer } from '#core/docker/api/containers.ts'
+import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
 import { isRootUser, type MigrationPlan } from './migrationPlan.ts'
 
 const TIMEOUT_MS = 5_000

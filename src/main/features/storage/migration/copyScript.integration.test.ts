@@ -17,9 +17,9 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { AppError } from '../../../../shared/errors.ts'
+import type { AppError } from '#shared/errors.ts'
 import { copyCommand, toCopyError, type CopyMode } from './copyScript.ts'
-import { isRoot, needs } from '../../../../testing/platform/needs.ts'
+import { isRoot, needs } from '#testing/platform/needs.ts'
 
 const shells = [
   { name: 'sh', words: ['sh'] },

@@ -1,8 +1,8 @@
 // The shell script that copies a volume. It checks that nothing would be overwritten, copies, and verifies.
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { SET_CP_OPTIONS } from '../replaceData/replaceShareContents.ts'
 import { NO_SQUASH_ADVICE } from '../replaceData/squashedShare.ts'
-import { GREP_SYSTEM_FOLDERS, pruneSystemFolders } from '../../../../shared/storage/systemFolders.ts'
+import { GREP_SYSTEM_FOLDERS, pruneSystemFolders } from '#shared/storage/systemFolders.ts'
 
 /** The script's exit codes. They must not collide with the exit codes of cp or the shell. */
 const EXIT_CODES = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84, notFolderOwner: 85 } as const

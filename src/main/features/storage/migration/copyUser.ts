@@ -1,5 +1,5 @@
 // Chooses the user that copies a volume from or to a share that squashes root.
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import {
   assertKeepsOwner,
   checkReadableScript,
@@ -15,7 +15,7 @@ import {
   uidOf,
   type RunInFolder,
 } from '../replaceData/squashedShare.ts'
-import { pruneSystemFolders } from '../../../../shared/storage/systemFolders.ts'
+import { pruneSystemFolders } from '#shared/storage/systemFolders.ts'
 
 interface CopyFolder {
   readonly name: string

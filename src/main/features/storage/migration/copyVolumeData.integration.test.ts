@@ -3,11 +3,11 @@
 // Copies with real files, scripts and users. The fake node maps users as an NFS server does.
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
-import { FakeNode } from '../../../../testing/backups/fakeNode.ts'
-import { NFS_OPTIONS } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
-import { fastForward } from '../../../../testing/fastForward.ts'
-import { runToEnd } from '../../../core/actions/steps.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { FakeNode } from '#testing/backups/fakeNode.ts'
+import { NFS_OPTIONS } from '#testing/backups/servicesAndVolumesFixture.ts'
+import { fastForward } from '#testing/fastForward.ts'
+import { runToEnd } from '#core/actions/steps.ts'
 import type { CopyMode } from './copyScript.ts'
 import { copyVolumeData } from './copyVolumeData.ts'
 

@@ -1,19 +1,19 @@
 // Copies one volume into another on the same node, using a temporary container.
 import { randomUUID } from 'node:crypto'
-import { AppError } from '../../../../shared/errors.ts'
-import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { runContainer } from '../../../core/containers/runContainer.ts'
-import { parseMountFailure, withoutMountPasswords } from '../../../core/state/health/mountFailure.ts'
-import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
-import type { StepProgress } from '../../../core/actions/steps.ts'
+import { AppError } from '#shared/errors.ts'
+import { volumeKind } from '#shared/storage/shareOptions.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { runContainer } from '#core/containers/runContainer.ts'
+import { parseMountFailure, withoutMountPasswords } from '#core/state/health/mountFailure.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
+import type { StepProgress } from '#core/actions/steps.ts'
 import { copyCommand, IS_TARGET_EMPTY, toCopyError, type CopyMode } from './copyScript.ts'
 import { chooseCopyUser } from './copyUser.ts'
 import { runScript, scriptMount } from '../replaceData/replaceVolumeContents.ts'
 import { inFolder, isDenied, notWritableError, ROOT_USER } from '../replaceData/squashedShare.ts'
 import type { VolumeSpec } from '../volumes/volumeApi.ts'
 import { getVolumeLocation, type DriverConfig } from '../volumes/volumeLocation.ts'
-import { shareOf } from '../../../../shared/storage/shareLocation.ts'
+import { shareOf } from '#shared/storage/shareLocation.ts'
 
 /**
  * The label on the temporary containers that copy volumes. It identifies containers left over from a crash.

@@ -1,10 +1,10 @@
 // Handles a migration that fails after services have switched: names the cause, and offers the way back.
-import { migrateVolume } from '../../../../shared/actions/storage.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
-import { readLogTail } from '../../../core/logs/readLogTail.ts'
-import { explainDeniedChown } from '../../../core/state/health/mountFailure.ts'
+import { migrateVolume } from '#shared/actions/storage.ts'
+import { AppError } from '#shared/errors.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { StepStatus, StepTools } from '#core/actions/acceptedAction.ts'
+import { readLogTail } from '#core/logs/readLogTail.ts'
+import { explainDeniedChown } from '#core/state/health/mountFailure.ts'
 import { readServiceMounts } from '../mounts/serviceMounts.ts'
 import type { MigrateAction, MigrationPlan } from './migrationPlan.ts'
 

@@ -1,28 +1,28 @@
 // Tests volume migrations against a fake single-node swarm. The focus is on crash recovery and data
 // safety.
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { z } from 'zod'
-import type { ActionInput } from '../../../../shared/actions/index.ts'
-import { migrateVolume as migrateAction } from '../../../../shared/actions/storage.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
-import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { migrateVolume as migrateAction } from '#shared/actions/storage.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
+import type { StepStatus } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import {
   fakeEngine,
   type FakeEngine,
   type FakeRequest,
   type FakeResponse,
-} from '../../../../testing/engine/fakeEngine.ts'
-import { eventually } from '../../../../testing/lab/eventually.ts'
-import { manager } from '../../../../testing/services/swarmFixtures.ts'
-import { rawSpec, replicasOf } from '../../../core/state/read/rawService.ts'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
+} from '#testing/engine/fakeEngine.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { manager } from '#testing/services/swarmFixtures.ts'
+import { rawSpec, replicasOf } from '#core/state/read/rawService.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
 import * as shareMount from '../mounts/checkShareMount.ts'
 import { migrateVolume } from './migrateVolume.ts'
 import type { MigrateAction } from './migrationPlan.ts'
 import { previewMigration } from './migrationPreview.ts'
-import { mockClock, startFastClock } from '../../../../testing/fastClock.ts'
+import { mockClock, startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

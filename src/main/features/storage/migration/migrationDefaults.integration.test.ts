@@ -1,14 +1,14 @@
 // Migrates pinned services to a share on the demo swarm, starting from the dialog's defaults.
 import { beforeAll, expect, it } from 'vitest'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { expectSettled } from '../../../../testing/settled/expectSettled.ts'
-import { deployFromWindow, startDemoShop } from '../../../../testing/settled/templateFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { expectSettled } from '#testing/settled/expectSettled.ts'
+import { deployFromWindow, startDemoShop } from '#testing/settled/templateFixture.ts'
 import {
   clientOf,
   draftDefaultMigration,
   runToSuccess,
   toSource,
-} from '../../../../testing/storage/volumeMigrationFixture.ts'
+} from '#testing/storage/volumeMigrationFixture.ts'
 
 beforeAll(startFastClock)
 

@@ -1,9 +1,9 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
-import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
+import { fakeEngine, type FakeEngine } from '#testing/engine/fakeEngine.ts'
 import { removeOldVolumeStep } from './removeOldVolume.ts'
 import { removeVolume } from '../volumes/volumeApi.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

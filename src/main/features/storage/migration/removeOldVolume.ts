@@ -1,13 +1,13 @@
 // The last step of a migration: removes the old volume from a node once its last container has exited.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { retryRequest } from '../../../core/actions/retryRequest.ts'
-import type { StepProgress, Outcome, Step } from '../../../core/actions/steps.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { retryRequest } from '#core/actions/retryRequest.ts'
+import type { StepProgress, Outcome, Step } from '#core/actions/steps.ts'
 import { assertNotMounted } from '../volumes/removeVolumes.ts'
 import { removeVolume } from '../volumes/volumeApi.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { pause } from '#shared/util/pause.ts'
 
 const MAX_ATTEMPTS = 30
 const RETRY_DELAY_MS = 1000

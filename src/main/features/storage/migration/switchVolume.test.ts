@@ -1,8 +1,8 @@
 // Tests the end of a migration of the volume `data`, which `db` mounts, to `new`.
 import { beforeEach, expect, it, vi } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { MemorySwarm, volume } from '../../../../testing/engine/memorySwarm.ts'
-import * as containers from '../../../core/containers/runContainer.ts'
+import { AppError } from '#shared/errors.ts'
+import { MemorySwarm, volume } from '#testing/engine/memorySwarm.ts'
+import * as containers from '#core/containers/runContainer.ts'
 import { migrateVolume } from './migrateVolume.ts'
 import type { MigrateAction } from './migrationPlan.ts'
 

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it, vi } from 'vitest'
-import { migrateVolume as description } from '../../../../shared/actions/storage.ts'
-import { MemorySwarm, volume } from '../../../../testing/engine/memorySwarm.ts'
+import { migrateVolume as description } from '#shared/actions/storage.ts'
+import { MemorySwarm, volume } from '#testing/engine/memorySwarm.ts'
 import * as shareChecks from '../mounts/checkShareMount.ts'
 import { constraintsOf } from '../temporaryConstraints.ts'
 import { migrateVolume } from './migrateVolume.ts'

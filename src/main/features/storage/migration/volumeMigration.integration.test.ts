@@ -1,16 +1,16 @@
 // Tests how volume migrations and mounts affect automation rules and stack files. Runs the whole app on
 // the demo swarm.
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { keychain } from '../../../../testing/appFixture.ts'
-import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
+import { keychain } from '#testing/appFixture.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
 import {
   clientOf,
   deployWithVolume,
   planSavedFile,
   runToSuccess,
   serviceVerbs,
-} from '../../../../testing/storage/volumeMigrationFixture.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+} from '#testing/storage/volumeMigrationFixture.ts'
+import { startFastClock } from '#testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

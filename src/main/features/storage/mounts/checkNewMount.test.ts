@@ -1,18 +1,12 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { action } from '../../../../shared/actions/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import {
-  sampleManager,
-  sampleNode,
-  sampleService,
-  sampleState,
-  sampleTask,
-} from '../../../../testing/state/samples.ts'
-import type { NewMount } from '../../../core/actions/actionTools.ts'
-import { getPath } from '../../../../shared/util/json.ts'
+import { action } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleManager, sampleNode, sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
+import type { NewMount } from '#core/actions/actionTools.ts'
+import { getPath } from '#shared/util/json.ts'
 import { create } from '../../services/createService.ts'
 import { edit } from '../../services/editService.ts'
 import { checkNewMount } from './checkNewMount.ts'

@@ -3,7 +3,7 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writ
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
 import { checkShareAccess, checkShareMount, removeEmptyFolder, type RunScript } from './checkShareMount.ts'
 import { mountPoint } from '../shareTest/testScript.ts'
 

@@ -1,15 +1,15 @@
 // Test-mounts a network share on one node using temporary containers. If the path is not found, checks whether
 // a subfolder is missing or the path is exported only over NFS 3.
-import { AppError } from '../../../../shared/errors.ts'
-import type { ShareFix } from '../../../../shared/model/data/networkShare.ts'
-import { mountOption, shareAddress, volumeKind } from '../../../../shared/storage/shareOptions.ts'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { runToEnd } from '../../../core/actions/steps.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { runContainer } from '../../../core/containers/runContainer.ts'
-import { parseMountFailure, type MountFailure } from '../../../core/state/health/mountFailure.ts'
-import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ShareFix } from '#shared/model/data/networkShare.ts'
+import { mountOption, shareAddress, volumeKind } from '#shared/storage/shareOptions.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { runToEnd } from '#core/actions/steps.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { runContainer } from '#core/containers/runContainer.ts'
+import { parseMountFailure, type MountFailure } from '#core/state/health/mountFailure.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
 import { testLabel } from '../shareTest/testJob.ts'
 import {
   NFS_DENIED_REMEDY,

@@ -1,20 +1,16 @@
 // Creates a planned host folder. The node may have changed since the plan, so the path is checked again.
-import { AppError } from '../../../../shared/errors.ts'
-import { isNetworkFileSystem, isSystemPath } from '../../../../shared/storage/classifyMount.ts'
-import { isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import {
-  mayCreateHostFolders,
-  mkdirCommand,
-  type NewHostFolder,
-} from '../../../core/actions/newHostFolder.ts'
-import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
-import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
-import { runAsRootIfPossible } from '../../../core/hosts/runAsRootIfPossible.ts'
-import { HELPER_IMAGE } from '../../../core/images/helperImage.ts'
-import { assertMounted } from '../../../core/state/health/missingMounts.ts'
+import { AppError } from '#shared/errors.ts'
+import { isNetworkFileSystem, isSystemPath } from '#shared/storage/classifyMount.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { mayCreateHostFolders, mkdirCommand, type NewHostFolder } from '#core/actions/newHostFolder.ts'
+import { readDockerRootDir } from '#core/docker/readDockerRootDir.ts'
+import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
+import { runAsRootIfPossible } from '#core/hosts/runAsRootIfPossible.ts'
+import { HELPER_IMAGE } from '#core/images/helperImage.ts'
+import { assertMounted } from '#core/state/health/missingMounts.ts'
 import { CREATE_FOLDER, createHostFolder } from '../replaceData/replaceHostPath.ts'
 
 const TIMEOUT_MS = 30_000

@@ -1,11 +1,11 @@
 // Finds the services and containers that use a host path. Unlike volumes, host paths can overlap.
 import { z } from 'zod'
-import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
-import { boundFolderOf, isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { labelMap, list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
-import { listVolumes } from '../../../core/docker/api/volumes.ts'
-import { collectFromServices } from '../../../core/state/read/rawServices.ts'
+import { isSystemPath } from '#shared/storage/classifyMount.ts'
+import { boundFolderOf, isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { labelMap, list, parseRecord, text } from '#core/docker/fieldSchemas.ts'
+import { listVolumes } from '#core/docker/api/volumes.ts'
+import { collectFromServices } from '#core/state/read/rawServices.ts'
 import {
   groupByVolume,
   parseMounts,

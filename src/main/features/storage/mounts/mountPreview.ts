@@ -1,10 +1,10 @@
 // Previews adding a mount to a service, or removing one.
-import { AppError } from '../../../../shared/errors.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import { shareAddress, volumeKind } from '../../../../shared/storage/shareOptions.ts'
-import { commandLine } from '../../../../shared/actions/index.ts'
-import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
-import { consequence, formatList } from '../../../core/actions/previewText.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Consequence } from '#shared/state/operation.ts'
+import { shareAddress, volumeKind } from '#shared/storage/shareOptions.ts'
+import { commandLine } from '#shared/actions/index.ts'
+import type { ActionContext, PreviewBody } from '#core/actions/defineAction.ts'
+import { consequence, formatList } from '#core/actions/previewText.ts'
 import {
   describeRollingUpdate,
   loadServiceContext,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { action, commandLine } from '../../../../shared/actions/index.ts'
-import { rawSpec, type RawSpec } from '../../../core/state/read/rawService.ts'
+import { action, commandLine } from '#shared/actions/index.ts'
+import { rawSpec, type RawSpec } from '#core/state/read/rawService.ts'
 import { findMountOptions } from '../volumes/resolveVolumeOptions.ts'
 import { mountedSpec, mountsOf, unmountedSpec } from './mountVolume.ts'
 

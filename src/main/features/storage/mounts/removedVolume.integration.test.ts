@@ -1,9 +1,9 @@
 // Returns a service on the demo swarm to a volume that it has left.
 import { beforeAll, expect, it } from 'vitest'
-import { action } from '../../../../shared/actions/index.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { startDemoShop } from '../../../../testing/settled/templateFixture.ts'
-import { clientOf, runToSuccess, toSource } from '../../../../testing/storage/volumeMigrationFixture.ts'
+import { action } from '#shared/actions/index.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { startDemoShop } from '#testing/settled/templateFixture.ts'
+import { clientOf, runToSuccess, toSource } from '#testing/storage/volumeMigrationFixture.ts'
 
 beforeAll(startFastClock)
 

@@ -1,12 +1,12 @@
 // Finds the volumes that service specs mount.
 import { z } from 'zod'
-import type { VolumeService } from '../../../../shared/model/data/volume.ts'
-import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { collectFromServices } from '../../../core/state/read/rawServices.ts'
-import { list, parseRecord, stackOf, text } from '../../../core/docker/fieldSchemas.ts'
+import type { VolumeService } from '#shared/model/data/volume.ts'
+import { maskOptions } from '#shared/storage/volumeOptions.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { collectFromServices } from '#core/state/read/rawServices.ts'
+import { list, parseRecord, stackOf, text } from '#core/docker/fieldSchemas.ts'
 import { passwordFingerprint } from '../shares/passwordFingerprint.ts'
-import { cleanSource } from '../../../../shared/storage/hostPaths.ts'
+import { cleanSource } from '#shared/storage/hostPaths.ts'
 
 const stringMap = z
   .record(z.string(), z.string())

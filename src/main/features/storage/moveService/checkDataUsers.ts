@@ -1,8 +1,8 @@
 // Refuses a move if something that does not move along uses its data, on either node.
-import { AppError } from '../../../../shared/errors.ts'
-import { isWithin } from '../../../../shared/storage/hostPaths.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { MOVE_HELPER_PREFIX } from '../../../core/containers/scratchContainers.ts'
+import { AppError } from '#shared/errors.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { MOVE_HELPER_PREFIX } from '#core/containers/scratchContainers.ts'
 import { assertNotRestoring } from '../replaceData/restoreLock.ts'
 import { listVolumeContainers, type GetManager } from '../volumes/volumeApi.ts'
 import { isHelperOf, type MoveRecord, type MoveTools } from './moveJournalEntry.ts'

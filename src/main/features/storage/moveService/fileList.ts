@@ -1,7 +1,7 @@
 // Lists the files in a volume. Paths are decoded as Latin-1 (one character per byte), because file names
 // may not be valid UTF-8.
 import { posix } from 'node:path'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { SHARE_BEFORE_PREFIX, SHARE_STAGING_PREFIX } from '../replaceData/replaceShareContents.ts'
 
 export interface FileEntry {

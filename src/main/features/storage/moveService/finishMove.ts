@@ -1,21 +1,16 @@
 // Finishes moving a service to another node, after success, failure, cancellation or a crash. If the move
 // reached the `committed` phase, it is completed. Otherwise, it is reverted.
-import { AppError } from '../../../../shared/errors.ts'
-import { isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
-import { removeContainer } from '../../../core/containers/scratchContainers.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { isNotFound } from '../../../core/docker/notFound.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
-import {
-  readService,
-  replicasOf,
-  type RawService,
-  type RawSpec,
-} from '../../../core/state/read/rawService.ts'
+import { AppError } from '#shared/errors.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import type { StepTools } from '#core/actions/acceptedAction.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { removeContainer } from '#core/containers/scratchContainers.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { isNotFound } from '#core/docker/notFound.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
+import { readService, replicasOf, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
 import { updateServiceSpec } from '../../services/index.ts'
 import { removePinCommand } from '../temporaryConstraints.ts'
 import { replacePreviousSpec, returnToNode, scaledTo } from '../stopServices.ts'

@@ -1,15 +1,15 @@
 // Tests how moving a service affects stack files, automation rules and backups. Runs the whole app on the
 // demo swarm.
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
-import { freshFolder, removeFolder } from '../../../../testing/lab/isolatedLabApp.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
+import { freshFolder, removeFolder } from '#testing/lab/isolatedLabApp.ts'
 import {
   clientOf,
   planSavedFile,
   runToSuccess,
   serviceVerbs,
-} from '../../../../testing/storage/volumeMigrationFixture.ts'
+} from '#testing/storage/volumeMigrationFixture.ts'
 import * as replaceHostPath from '../replaceData/replaceHostPath.ts'
 
 beforeAll(startFastClock)

@@ -1,8 +1,8 @@
 // Tests how a new process finishes a move of `db` from node1 to node2 that a crash interrupted.
 import { expect, it, vi } from 'vitest'
-import { volume } from '../../../../testing/engine/memorySwarm.ts'
-import { sampleConnection } from '../../../../testing/shared/samples.ts'
-import { MoveFixture } from '../../../../testing/storage/moveFixture.ts'
+import { volume } from '#testing/engine/memorySwarm.ts'
+import { sampleConnection } from '#testing/shared/samples.ts'
+import { MoveFixture } from '#testing/storage/moveFixture.ts'
 import { constraintsOf, withConstraints } from '../temporaryConstraints.ts'
 import { createMoveFeature } from './moveFeature.ts'
 import { MOVE_LABEL, moveRecord, type MoveRecord } from './moveJournalEntry.ts'

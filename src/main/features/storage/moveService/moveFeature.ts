@@ -1,11 +1,11 @@
 // Provides the `service.move` action. Also finishes moves that were interrupted by a crash or an
 // unreachable node.
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { bindTools, defineAction } from '../../../core/actions/defineAction.ts'
-import { runToEnd } from '../../../core/actions/steps.ts'
-import type { ActionTools, GetTools } from '../../../core/actions/actionTools.ts'
-import type { Core } from '../../../core/core.ts'
+import { errorMessage } from '#shared/util/errorMessage.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { bindTools, defineAction } from '#core/actions/defineAction.ts'
+import { runToEnd } from '#core/actions/steps.ts'
+import type { ActionTools, GetTools } from '#core/actions/actionTools.ts'
+import type { Core } from '#core/core.ts'
 import { finishMove } from './finishMove.ts'
 import { previewMove } from './movePreview.ts'
 import {

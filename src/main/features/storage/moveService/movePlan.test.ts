@@ -1,12 +1,12 @@
 // Each test moves the service `db` from node1 to node2.
 import { beforeEach, describe, expect, it } from 'vitest'
-import { folder, volume } from '../../../../testing/engine/memorySwarm.ts'
-import { MoveFixture } from '../../../../testing/storage/moveFixture.ts'
+import { folder, volume } from '#testing/engine/memorySwarm.ts'
+import { MoveFixture } from '#testing/storage/moveFixture.ts'
 import { copyLabel } from '../migration/copyVolumeData.ts'
 import type { MoveRecord } from './moveJournalEntry.ts'
 import { planMove } from './movePlan.ts'
 import { previewMove } from './movePreview.ts'
-import { scratchLabels } from '../../../core/containers/scratchContainers.ts'
+import { scratchLabels } from '#core/containers/scratchContainers.ts'
 
 let swarm: MoveFixture
 beforeEach(() => void (swarm = new MoveFixture()))

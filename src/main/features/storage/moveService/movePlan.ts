@@ -1,20 +1,20 @@
 // Finds the services, volumes and host paths that must move to another node together. Rejects a move that would leave
 // data behind.
 import { randomBytes } from 'node:crypto'
-import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { isIdleRunOnce, localData } from '../../../../shared/model/swarm/service.ts'
-import { isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
-import { awaitAll } from '../../../../shared/util/awaitAll.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { getNode } from '../../../core/state/read/nodes.ts'
-import { readService, replicasOf, type RawService } from '../../../core/state/read/rawService.ts'
+import type { ActionOf } from '#shared/actions/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { isIdleRunOnce, localData } from '#shared/model/swarm/service.ts'
+import { isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { awaitAll } from '#shared/util/awaitAll.ts'
+import type { ActionContext } from '#core/actions/defineAction.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { getNode } from '#core/state/read/nodes.ts'
+import { readService, replicasOf, type RawService } from '#core/state/read/rawService.ts'
 import {
   constraintFor,
   findUnschedulable,
@@ -35,9 +35,9 @@ import {
 import type { MovedService, MoveRecord, MoveTools, Side } from './moveJournalEntry.ts'
 import { conflictError, mergePaths, planData, type PlannedPath } from './planData.ts'
 import { findLiveCopies } from '../volumes/liveCopies.ts'
-import { assertMounted } from '../../../core/state/health/missingMounts.ts'
-import { nodeReference } from '../../../../shared/swarm/nodeIdentity.ts'
-import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
+import { assertMounted } from '#core/state/health/missingMounts.ts'
+import { nodeReference } from '#shared/swarm/nodeIdentity.ts'
+import { isImageConstraint } from '#shared/swarm/imageConstraint.ts'
 
 export type MoveAction = ActionOf<'service.move'>
 type Context = ActionContext<MoveTools>

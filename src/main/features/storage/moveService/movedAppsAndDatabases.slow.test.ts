@@ -1,13 +1,13 @@
 // Tests changing an app or database after it has moved to another node. Runs the whole app on the demo
 // swarm.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
-import type { ActionInput } from '../../../../shared/actions/index.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
-import { eventually } from '../../../../testing/lab/eventually.ts'
-import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
-import { freshFolder, removeFolder } from '../../../../testing/lab/isolatedLabApp.ts'
-import { labRepository } from '../../../../testing/lab/labRepository.ts'
-import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { startFastClock } from '#testing/fastClock.ts'
+import { eventually } from '#testing/lab/eventually.ts'
+import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
+import { freshFolder, removeFolder } from '#testing/lab/isolatedLabApp.ts'
+import { labRepository } from '#testing/lab/labRepository.ts'
+import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
 
 beforeAll(startFastClock)
 

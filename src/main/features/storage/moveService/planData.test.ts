@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { nodeOf } from '../../../../testing/services/swarmFixtures.ts'
+import { nodeOf } from '#testing/services/swarmFixtures.ts'
 import { mergePaths, type PlannedPath } from './planData.ts'
 
 function planned(path: string, realPath: string): PlannedPath {

@@ -1,6 +1,6 @@
 // Decides what a move does with each mount of a service.
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import {
   classifyMount,
   hostPathOf,
@@ -9,15 +9,15 @@ import {
   type MountClass,
   type HostPathInfo,
   type MountFacts,
-} from '../../../../shared/storage/classifyMount.ts'
-import { isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { findCoverage, type ResolvedPath } from '../../../../shared/storage/pathCoverage.ts'
-import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
-import { recordOf } from '../../../../shared/util/json.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
-import type { RawService } from '../../../core/state/read/rawService.ts'
-import { toMountFacts } from '../../../core/state/records/mountsRecord.ts'
+} from '#shared/storage/classifyMount.ts'
+import { isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { findCoverage, type ResolvedPath } from '#shared/storage/pathCoverage.ts'
+import { volumeKind } from '#shared/storage/shareOptions.ts'
+import { recordOf } from '#shared/util/json.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
+import type { RawService } from '#core/state/read/rawService.ts'
+import { toMountFacts } from '#core/state/records/mountsRecord.ts'
 import { mountsOf } from '../../services/index.ts'
 import { inspectVolume } from '../volumes/volumeApi.ts'
 import { compareLocations } from '../volumes/volumeLocation.ts'

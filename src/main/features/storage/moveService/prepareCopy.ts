@@ -2,25 +2,21 @@
 // still running.
 import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
-import {
-  folderLabel,
-  folderSnapshotLabel,
-  listFolderVersions,
-} from '../../../../shared/compose/folderVolumes.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts'
-import { isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import { awaitAll } from '../../../../shared/util/awaitAll.ts'
-import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { getPath } from '../../../../shared/util/json.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
+import { folderLabel, folderSnapshotLabel, listFolderVersions } from '#shared/compose/folderVolumes.ts'
+import { AppError } from '#shared/errors.ts'
+import { isNetworkFileSystem } from '#shared/storage/classifyMount.ts'
+import { isWithin } from '#shared/storage/hostPaths.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { awaitAll } from '#shared/util/awaitAll.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import { getPath } from '#shared/util/json.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
 import { copyLabel } from '../migration/copyVolumeData.ts'
-import { HELPER_IMAGE, HELPER_IMAGES } from '../../../core/images/helperImage.ts'
-import { removeContainer } from '../../../core/containers/scratchContainers.ts'
-import { listVolumes } from '../../../core/docker/api/volumes.ts'
-import { imageOf } from '../../../core/state/read/rawService.ts'
-import { openTransfer } from '../../../core/transfer/transfer.ts'
+import { HELPER_IMAGE, HELPER_IMAGES } from '#core/images/helperImage.ts'
+import { removeContainer } from '#core/containers/scratchContainers.ts'
+import { listVolumes } from '#core/docker/api/volumes.ts'
+import { imageOf } from '#core/state/read/rawService.ts'
+import { openTransfer } from '#core/transfer/transfer.ts'
 import { volumeExistsError } from '../volumes/checkVolumeName.ts'
 import {
   createHostFolder,

@@ -1,9 +1,9 @@
 // Each test moves the service `db` from node1 to node2.
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { DockerApiError } from '../../../../demo/dockerApiError.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { folder, volume } from '../../../../testing/engine/memorySwarm.ts'
-import { MoveFixture } from '../../../../testing/storage/moveFixture.ts'
+import { AppError } from '#shared/errors.ts'
+import { folder, volume } from '#testing/engine/memorySwarm.ts'
+import { MoveFixture } from '#testing/storage/moveFixture.ts'
 import { EXIT_SWAP_NOT_STARTED } from '../replaceData/replaceVolumeContents.ts'
 import { constraintsOf, withConstraints } from '../temporaryConstraints.ts'
 import type { MoveTools } from './moveJournalEntry.ts'

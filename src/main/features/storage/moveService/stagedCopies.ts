@@ -1,6 +1,6 @@
 // A copy is staged next to its destination if that is a host path or an existing volume. It takes its place just
 // before the services switch nodes. Existing data is set aside, and stays there even if the move is reverted.
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '#shared/errors.ts'
 import { hostStagingFolder, runHostScript } from '../replaceData/replaceHostPath.ts'
 import { EXIT_SWAP_INCOMPLETE } from '../replaceData/replaceShareContents.ts'
 import {

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { errorResponse, fakeEngine, type FakeResponse } from '../../../../testing/engine/fakeEngine.ts'
+import { errorResponse, fakeEngine, type FakeResponse } from '#testing/engine/fakeEngine.ts'
 import { parseFileList } from './fileList.ts'
 import { openVolumeShell, pipeScripts, runScript, type VolumeShell } from './volumeShell.ts'
 

@@ -1,9 +1,9 @@
 // Copies a volume to another node in passes. Each pass copies and verifies only the changes since the previous pass.
 import { hash } from 'node:crypto'
 import { posix } from 'node:path'
-import { AppError } from '../../../../shared/errors.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import { pluralize } from '../../../core/actions/previewText.ts'
+import { AppError } from '#shared/errors.ts'
+import { pause } from '#shared/util/pause.ts'
+import { pluralize } from '#core/actions/previewText.ts'
 import { isReservedName } from '../replaceData/replaceShareContents.ts'
 import {
   hasSameAttributes,

@@ -1,10 +1,10 @@
 // A spec does not show that an external volume or a host folder is on a share. Only the node knows.
-import { writtenLocalData } from '../../../../shared/model/swarm/service.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { filterLocalData } from '../../../core/hosts/filterLocalData.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { writtenLocalData } from '#shared/model/swarm/service.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { filterLocalData } from '#core/hosts/filterLocalData.ts'
+import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { MAX_PARALLEL_REQUESTS, NODE_TIMEOUT_MS, type PinAction } from './pinPlan.ts'
 
 /** Returns the names of the services that have local data. Data that cannot be inspected counts as local. */

@@ -1,13 +1,13 @@
 // Remembers each node's identity and labels, because Docker deletes them with the node's entry.
 import { z } from 'zod'
-import { getNodeAddress } from '../../../../shared/model/swarm/node.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { getNodeAddress } from '#shared/model/swarm/node.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import {
   currentNodeId,
   listLocalSources,
   type DataFacts,
   type FormerNode,
-} from '../../../core/state/health/dataFacts.ts'
+} from '#core/state/health/dataFacts.ts'
 import { isUpdateLabel } from '../../nodes/index.ts'
 
 export const nodeRecord = z.object({

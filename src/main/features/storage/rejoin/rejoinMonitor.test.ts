@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { sampleNode, sampleService, sampleState } from '../../../../testing/state/samples.ts'
-import { stub } from '../../../../testing/stub.ts'
-import type { DataFacts } from '../../../core/state/health/dataFacts.ts'
-import { openMemoryDatabase } from '../../../core/store/database.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { sampleNode, sampleService, sampleState } from '#testing/state/samples.ts'
+import { stub } from '#testing/stub.ts'
+import type { DataFacts } from '#core/state/health/dataFacts.ts'
+import { openMemoryDatabase } from '#core/store/database.ts'
 import { createRejoinMonitor } from './rejoinMonitor.ts'
 
 const day = (number: number): string => `2020-01-0${number}T00:00:00.000Z`

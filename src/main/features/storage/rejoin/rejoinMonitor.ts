@@ -1,16 +1,16 @@
 // Checks each node that has the hostname of a down or removed node, and adds the results to the cluster state.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { isLive } from '../../../../shared/model/connection.ts'
-import { stableStringify } from '../../../../shared/util/json.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { Log } from '../../../core/deps.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import type { NodeConnections } from '../../../core/nodeConnections/nodeConnections.ts'
-import type { Clusters } from '../../../core/state/clusters.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { readManagerTime } from '../../../core/state/read/readManagerClock.ts'
-import { storedDocument } from '../../../core/store/database.ts'
+import { isLive } from '#shared/model/connection.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Log } from '#core/deps.ts'
+import type { Host } from '#core/hosts/host.ts'
+import type { NodeConnections } from '#core/nodeConnections/nodeConnections.ts'
+import type { Clusters } from '#core/state/clusters.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { readManagerTime } from '#core/state/read/readManagerClock.ts'
+import { storedDocument } from '#core/store/database.ts'
 import {
   findCandidates,
   groupDataByNode,

@@ -4,8 +4,8 @@ import { existsSync, mkdtempSync, realpathSync, rmSync, statSync, symlinkSync } 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { FakeNode } from '../../../../testing/backups/fakeNode.ts'
-import { fastForward } from '../../../../testing/fastForward.ts'
+import { FakeNode } from '#testing/backups/fakeNode.ts'
+import { fastForward } from '#testing/fastForward.ts'
 import {
   createHostFolder,
   EXIT_KEPT_PATH_SET_ASIDE,

@@ -3,11 +3,11 @@
 // mounts of it remain valid.
 import { posix } from 'node:path'
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import type { KeptPath } from '../../../../shared/storage/backup.ts'
-import { isLogFolder, isSystemPath, type HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
-import { cleanPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
+import { AppError } from '#shared/errors.ts'
+import type { KeptPath } from '#shared/storage/backup.ts'
+import { isLogFolder, isSystemPath, type HostPathInfo } from '#shared/storage/classifyMount.ts'
+import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { readDockerRootDir } from '#core/docker/readDockerRootDir.ts'
 import { inFolder, type RunInFolder } from './squashedShare.ts'
 import {
   EACH_INTERRUPTED,

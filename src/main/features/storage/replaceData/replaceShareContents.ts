@@ -7,7 +7,7 @@ import {
   type ScriptResult,
   type SwapNames,
 } from './replaceVolumeContents.ts'
-import { SYSTEM_FOLDERS } from '../../../../shared/storage/systemFolders.ts'
+import { SYSTEM_FOLDERS } from '#shared/storage/systemFolders.ts'
 
 export const SHARE_STAGING_PREFIX = '.swarmdeck-restoring-'
 export const SHARE_BEFORE_PREFIX = '.swarmdeck-before-'

@@ -3,14 +3,14 @@
 // volume, so removing the staging volume can never lose it.
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
-import { parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
-import { inspectRawVolume } from '../../../core/docker/api/volumes.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { runToEnd } from '../../../core/actions/steps.ts'
-import { runContainer } from '../../../core/containers/runContainer.ts'
-import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import { AppError } from '#shared/errors.ts'
+import { isHostPath } from '#shared/storage/hostPaths.ts'
+import { parseRecord, text } from '#core/docker/fieldSchemas.ts'
+import { inspectRawVolume } from '#core/docker/api/volumes.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { runToEnd } from '#core/actions/steps.ts'
+import { runContainer } from '#core/containers/runContainer.ts'
+import type { RegistryAuthProvider } from '#core/images/credentials.ts'
 
 /**
  * The `repair` script exits with this status if the `swap` script had not moved any data yet. In that case,

@@ -1,12 +1,12 @@
 import { spawnSync } from 'node:child_process'
 import { hostname } from 'node:os'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { copyLabel } from '../migration/copyVolumeData.ts'
 import { assertNoOtherWriters } from '../moveService/checkDataUsers.ts'
 import { assertNotCopying, assertNotRestoring, LOCK_SCRIPT, RestoreLock } from './restoreLock.ts'
-import { scratchLabel } from '../../../core/containers/scratchContainers.ts'
+import { scratchLabel } from '#core/containers/scratchContainers.ts'
 
 const { signal } = new AbortController()
 

@@ -1,9 +1,9 @@
 // An NFS export with root_squash treats root as an anonymous user, and one with all_squash treats everyone that way.
 // Nobody can change a file's owner there, so Swarmdeck writes files as the user that owns them.
 import { randomBytes } from 'node:crypto'
-import { AppError } from '../../../../shared/errors.ts'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import { findOfficialHelperImage } from '../../../core/images/helperImage.ts'
+import { AppError } from '#shared/errors.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { findOfficialHelperImage } from '#core/images/helperImage.ts'
 import { RESERVED_NAME_PATTERNS, SHARE_STAGING_PREFIX, shareScripts } from './replaceShareContents.ts'
 import { describeFileFailure, runScript, type ScriptJob, type ScriptResult } from './replaceVolumeContents.ts'
 

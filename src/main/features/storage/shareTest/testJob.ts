@@ -1,16 +1,12 @@
 // Defines the temporary global jobs that test a share, and removes what they leave on the nodes.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import type {
-  TemporaryService,
-  TemporarySpec,
-  TemporaryTask,
-} from '../../../core/containers/temporaryService.ts'
-import { deleteContainer, listContainers } from '../../../core/docker/api/containers.ts'
-import { listVolumes, removeVolume } from '../../../core/docker/api/volumes.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { parseRecord } from '../../../core/docker/fieldSchemas.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import type { TemporaryService, TemporarySpec, TemporaryTask } from '#core/containers/temporaryService.ts'
+import { deleteContainer, listContainers } from '#core/docker/api/containers.ts'
+import { listVolumes, removeVolume } from '#core/docker/api/volumes.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { parseRecord } from '#core/docker/fieldSchemas.ts'
 
 /**
  * The label on the services, containers and volumes of a share test. Its value is the test's ID, so

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { share } from '../../../../shared/model/data/networkShare.ts'
+import { share } from '#shared/model/data/networkShare.ts'
 import {
   mountPoint,
   describeOutcome,

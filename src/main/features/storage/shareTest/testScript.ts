@@ -1,10 +1,10 @@
 // The two shell scripts that test a network share, and the parsers for their output. The first script checks
 // the server's port. The second writes a file to the share and reads it back.
-import { assertNever } from '../../../../shared/errors.ts'
-import { mountOption, shareOptions } from '../../../../shared/storage/shareOptions.ts'
-import type { MountOutcome, Share } from '../../../../shared/model/data/networkShare.ts'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import { capitalize } from '../../../../shared/text/strings.ts'
+import { assertNever } from '#shared/errors.ts'
+import { mountOption, shareOptions } from '#shared/storage/shareOptions.ts'
+import type { MountOutcome, Share } from '#shared/model/data/networkShare.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { capitalize } from '#shared/text/strings.ts'
 
 /** Where the share is mounted in the container. */
 export const mountPoint = '/swarmdeck-share'

@@ -2,22 +2,22 @@
 // writes and reads a file.
 // Always cleans up, and reports anything that it could not remove.
 import { randomBytes } from 'node:crypto'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Share, ShareFix, ShareTest, ShareTestLine } from '../../../../shared/model/data/networkShare.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { capitalize } from '../../../../shared/text/strings.ts'
-import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Share, ShareFix, ShareTest, ShareTestLine } from '#shared/model/data/networkShare.ts'
+import type { Task } from '#shared/model/swarm/task.ts'
+import { capitalize } from '#shared/text/strings.ts'
+import { shareOptions } from '#shared/storage/shareOptions.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import {
   removeLeftoverServices,
   runTemporaryServiceWithProgress,
   type TemporaryService,
-} from '../../../core/containers/temporaryService.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { Semaphore } from '../../../core/jobs/semaphore.ts'
-import { toAppError } from '../../../core/docker/toAppError.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { parseMountFailure, withoutMountPasswords } from '../../../core/state/health/mountFailure.ts'
+} from '#core/containers/temporaryService.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { parseMountFailure, withoutMountPasswords } from '#core/state/health/mountFailure.ts'
 import {
   checkShareMount,
   containerRunner,
@@ -42,10 +42,10 @@ import {
   parseOwner,
   shareScript,
 } from './testScript.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
-import { isPullFailure } from '../../../core/images/pullFailure.ts'
+import { pause } from '#shared/util/pause.ts'
+import { abortAfter } from '#shared/util/withTimeout.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
+import { isPullFailure } from '#core/images/pullFailure.ts'
 
 export interface ShareTestDeps {
   readonly engine: Engine

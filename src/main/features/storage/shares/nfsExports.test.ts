@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import type { ShellResult } from '../../../core/hosts/host.ts'
-import { byId, nodeOf } from '../../../../testing/services/swarmFixtures.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
+import { AppError } from '#shared/errors.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
+import type { ShellResult } from '#core/hosts/host.ts'
+import { byId, nodeOf } from '#testing/services/swarmFixtures.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
 import { listNfsExports } from './nfsExports.ts'
 
 const { signal } = new AbortController()

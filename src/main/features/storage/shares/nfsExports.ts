@@ -1,11 +1,11 @@
 // Lists an NFS server's exports by running showmount on a node that already has it installed.
-import { AppError } from '../../../../shared/errors.ts'
-import type { ExportList } from '../../../../shared/model/data/networkShare.ts'
-import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { toAppError } from '../../../core/docker/toAppError.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ExportList } from '#shared/model/data/networkShare.ts'
+import { shellQuote } from '#shared/text/shellQuote.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 
 const NODE_TIMEOUT_MS = 10_000
 const MAX_NODES = 6

@@ -1,6 +1,6 @@
 // Compares the passwords of volumes without exposing them.
 import { createHmac, randomBytes } from 'node:crypto'
-import { extractPasswords } from '../../../../shared/storage/volumeOptions.ts'
+import { extractPasswords } from '#shared/storage/volumeOptions.ts'
 
 /** Each process generates its own random key, so a leaked fingerprint reveals nothing about the password. */
 const key = randomBytes(32)

@@ -1,8 +1,8 @@
 import { DatabaseSync } from 'node:sqlite'
 import { expect, it } from 'vitest'
-import { share } from '../../../../shared/model/data/networkShare.ts'
-import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
-import { migrate } from '../../../core/store/migrations.ts'
+import { share } from '#shared/model/data/networkShare.ts'
+import { shareOptions } from '#shared/storage/shareOptions.ts'
+import { migrate } from '#core/store/migrations.ts'
 import { createRootAccessStore } from './rootAccessStore.ts'
 
 const nfs = (path: string, readOnly = false) => share.parse({ kind: 'nfs', server: 'nas', path, readOnly })

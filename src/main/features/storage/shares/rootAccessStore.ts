@@ -2,10 +2,10 @@
 import { posix } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import type { Share, ShareTestLine } from '../../../../shared/model/data/networkShare.ts'
-import { locationOf } from '../../../../shared/storage/shareLocation.ts'
-import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
-import { storedDocument } from '../../../core/store/database.ts'
+import type { Share, ShareTestLine } from '#shared/model/data/networkShare.ts'
+import { locationOf } from '#shared/storage/shareLocation.ts'
+import { shareOptions } from '#shared/storage/shareOptions.ts'
+import { storedDocument } from '#core/store/database.ts'
 
 const MAX_RESULTS = 500
 const results = z.array(z.tuple([z.string(), z.boolean()]))

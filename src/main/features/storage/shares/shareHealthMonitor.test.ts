@@ -1,21 +1,15 @@
 import { describe, expect, it } from 'vitest'
-import type { MountedShare } from '../../../../shared/model/data/networkShare.ts'
+import type { MountedShare } from '#shared/model/data/networkShare.ts'
 import { evaluateRules } from '../../alerts/evaluateRules.ts'
 import { defaultAlertRules } from '../../alerts/defaultRules.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { DataFacts } from '../../../core/state/health/dataFacts.ts'
-import { clusterHealth } from '../../../core/state/health/health.ts'
-import {
-  sampleManager,
-  sampleNode,
-  sampleService,
-  sampleState,
-  sampleTask,
-} from '../../../../testing/state/samples.ts'
-import type { NodeShare } from '../../../core/state/health/shareMounts.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import type { DataFacts } from '#core/state/health/dataFacts.ts'
+import { clusterHealth } from '#core/state/health/health.ts'
+import { sampleManager, sampleNode, sampleService, sampleState, sampleTask } from '#testing/state/samples.ts'
+import type { NodeShare } from '#core/state/health/shareMounts.ts'
 import { ShareHealthMonitor } from './shareHealthMonitor.ts'
-import type { HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
-import { stub } from '../../../../testing/stub.ts'
+import type { HostPathInfo } from '#shared/storage/classifyMount.ts'
+import { stub } from '#testing/stub.ts'
 
 const GIB = 1024 ** 3
 const share = (part: Partial<MountedShare> = {}): MountedShare => ({

@@ -2,23 +2,19 @@
 // Swarmdeck page is open. Also reads the file system of each host path that a task mounts.
 // The checks use each node's shell, because Docker's volume list blocks while a share hangs. The results are not
 // stored, so each process runs its own checks.
-import { memoize } from '../../../../shared/util/memoize.ts'
-import type { MountedShare } from '../../../../shared/model/data/networkShare.ts'
-import { volumeNames } from '../../../../shared/model/swarm/service.ts'
-import type { HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { Log } from '../../../core/deps.ts'
-import { Semaphore } from '../../../core/jobs/semaphore.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { DataFacts } from '../../../core/state/health/dataFacts.ts'
-import { SHARE_CHECK_TIMEOUT_MS, type NodeShare } from '../../../core/state/health/shareMounts.ts'
-import {
-  listHostPaths,
-  missingMountFindings,
-  needsHostPaths,
-} from '../../../core/state/health/missingMounts.ts'
-import { suggestsShare } from '../../../../shared/storage/classifyMount.ts'
+import { memoize } from '#shared/util/memoize.ts'
+import type { MountedShare } from '#shared/model/data/networkShare.ts'
+import { volumeNames } from '#shared/model/swarm/service.ts'
+import type { HostPathInfo } from '#shared/storage/classifyMount.ts'
+import { pause } from '#shared/util/pause.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Log } from '#core/deps.ts'
+import { Semaphore } from '#core/jobs/semaphore.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import type { DataFacts } from '#core/state/health/dataFacts.ts'
+import { SHARE_CHECK_TIMEOUT_MS, type NodeShare } from '#core/state/health/shareMounts.ts'
+import { listHostPaths, missingMountFindings, needsHostPaths } from '#core/state/health/missingMounts.ts'
+import { suggestsShare } from '#shared/storage/classifyMount.ts'
 
 type HostPaths = ReadonlyMap<string, HostPathInfo>
 

@@ -1,8 +1,8 @@
 import { DatabaseSync } from 'node:sqlite'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { share } from '../../../../shared/model/data/networkShare.ts'
-import { migrate } from '../../../core/store/migrations.ts'
-import { Secrets } from '../../../core/store/secrets.ts'
+import { share } from '#shared/model/data/networkShare.ts'
+import { migrate } from '#core/store/migrations.ts'
+import { Secrets } from '#core/store/secrets.ts'
 import { createShareProfileStore, type ShareProfiles } from './shareProfiles.ts'
 
 const cifs = share.parse({ kind: 'cifs', server: 'files', share: 'team', user: 'web' })

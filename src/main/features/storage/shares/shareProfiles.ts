@@ -3,10 +3,10 @@
 import { randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import { share, type Share, type ShareProfile } from '../../../../shared/model/data/networkShare.ts'
-import { withStoreErrors } from '../../../core/store/database.ts'
-import { owners, type Secrets } from '../../../core/store/secrets.ts'
+import { AppError } from '#shared/errors.ts'
+import { share, type Share, type ShareProfile } from '#shared/model/data/networkShare.ts'
+import { withStoreErrors } from '#core/store/database.ts'
+import { owners, type Secrets } from '#core/store/secrets.ts'
 
 export interface ShareProfiles {
   list(): ShareProfile[]

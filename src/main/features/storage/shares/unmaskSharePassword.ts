@@ -1,8 +1,8 @@
 // Replaces the masked password in volume options with the password stored for the share profile.
-import { AppError } from '../../../../shared/errors.ts'
-import { passwordPlaceholder } from '../../../../shared/storage/shareOptions.ts'
-import { passwordOption } from '../../../../shared/storage/volumeOptions.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { AppError } from '#shared/errors.ts'
+import { passwordPlaceholder } from '#shared/storage/shareOptions.ts'
+import { passwordOption } from '#shared/storage/volumeOptions.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 
 /** Throws AppError `input.invalid` if the options contain a masked password but the share has no saved password. */
 export function unmaskSharePassword(

@@ -1,9 +1,9 @@
 // Checks that no volume already has the name that a migration will use. Otherwise, Docker would mount the
 // existing volume and ignore the requested options.
-import { AppError } from '../../../../shared/errors.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import { AppError } from '#shared/errors.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { formatList } from '#core/actions/previewText.ts'
 import { isSameVolume, inspectVolume, type VolumeSpec } from './volumeApi.ts'
 
 export interface NodeRef {

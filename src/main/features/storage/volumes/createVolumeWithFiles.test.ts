@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { createFileEntry } from '../../../core/docker/tar.ts'
+import { fakeEngine } from '#testing/engine/fakeEngine.ts'
+import { createFileEntry } from '#core/docker/tar.ts'
 import { createVolumeWithFiles } from './createVolumeWithFiles.ts'
 
 const labels = { 'swarmdeck.folder-digest': 'abc' }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
-import { emptyClusterState } from '../../../core/state/clusterState.ts'
+import { maskOptions } from '#shared/storage/volumeOptions.ts'
+import { emptyClusterState } from '#core/state/clusterState.ts'
 import { groupVolumes } from './groupVolumes.ts'
 import { groupByVolume, volumeMounts } from '../mounts/serviceMounts.ts'
 import type { EngineVolume } from './nodeVolumes.ts'

@@ -1,10 +1,10 @@
 // Groups the volumes of all nodes by name. Each group lists the differences between nodes, the services
 // that use the volume and any mount failures.
-import type { FailedMount, NodeVolume, Volume, VolumeFailure } from '../../../../shared/model/data/volume.ts'
-import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { parseMountFailure, withoutMountPasswords } from '../../../core/state/health/mountFailure.ts'
-import { stackOf } from '../../../core/docker/fieldSchemas.ts'
+import type { FailedMount, NodeVolume, Volume, VolumeFailure } from '#shared/model/data/volume.ts'
+import { volumeKind } from '#shared/storage/shareOptions.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { parseMountFailure, withoutMountPasswords } from '#core/state/health/mountFailure.ts'
+import { stackOf } from '#core/docker/fieldSchemas.ts'
 import type { EngineVolume } from './nodeVolumes.ts'
 import type { MountingService, ServiceMounts } from '../mounts/serviceMounts.ts'
 

@@ -1,5 +1,5 @@
-import { FILE_HELPER_LABEL } from '../../../core/containers/fileHelpers.ts'
-import { isScratch } from '../../../core/containers/scratchContainers.ts'
+import { FILE_HELPER_LABEL } from '#core/containers/fileHelpers.ts'
+import { isScratch } from '#core/containers/scratchContainers.ts'
 import type { EngineContainer } from './nodeVolumes.ts'
 
 /** Whether the container is neither a task nor one of Swarmdeck's helpers. */

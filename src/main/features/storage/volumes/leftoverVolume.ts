@@ -1,4 +1,4 @@
-import { formatList } from '../../../core/actions/previewText.ts'
+import { formatList } from '#core/actions/previewText.ts'
 
 /** Describes a volume that a failed or stopped operation created and then could not remove. */
 export const describeLeftoverVolume = (volume: string, hostnames: readonly string[]): string =>

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { STOPPED_CONSTRAINT } from '../../../../shared/model/swarm/stoppedService.ts'
-import { suggestMigration } from '../../../../shared/state/migrationForm.ts'
-import { sourcesOf } from '../../../../shared/storage/backup.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { STOPPED_CONSTRAINT } from '#shared/model/swarm/stoppedService.ts'
+import { suggestMigration } from '#shared/state/migrationForm.ts'
+import { sourcesOf } from '#shared/storage/backup.ts'
 import {
   inventory,
   movedData,
@@ -12,8 +12,8 @@ import {
   service,
   STOPPED,
   volume,
-} from '../../../../testing/backups/servicesAndVolumesFixture.ts'
-import { taskOf } from '../../../../testing/services/swarmFixtures.ts'
+} from '#testing/backups/servicesAndVolumesFixture.ts'
+import { taskOf } from '#testing/services/swarmFixtures.ts'
 
 type Conditions = NonNullable<Parameters<typeof inventory>[2]>
 const app = (overrides: Partial<Service> = {}) => service('app', ['data:/data'], overrides)

@@ -1,16 +1,16 @@
 // Lists the volumes and containers on a node.
 import { z } from 'zod'
-import type { NodeVolume } from '../../../../shared/model/data/volume.ts'
-import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
-import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
-import { getContainerProject, SERVICE_NAME_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { readDiskUsage } from '../../../core/docker/diskUsage.ts'
-import { list, parseRecord, text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
-import { listVolumes } from '../../../core/docker/api/volumes.ts'
-import { listContainers } from '../../../core/docker/api/containers.ts'
+import type { NodeVolume } from '#shared/model/data/volume.ts'
+import { volumeKind } from '#shared/storage/shareOptions.ts'
+import { maskOptions } from '#shared/storage/volumeOptions.ts'
+import { getContainerProject, SERVICE_NAME_LABEL } from '#shared/util/dockerLabels.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { readDiskUsage } from '#core/docker/diskUsage.ts'
+import { list, parseRecord, text, numberOrZero } from '#core/docker/fieldSchemas.ts'
+import { listVolumes } from '#core/docker/api/volumes.ts'
+import { listContainers } from '#core/docker/api/containers.ts'
 import { passwordFingerprint } from '../shares/passwordFingerprint.ts'
-import { FILE_HELPER_LABEL, isPassiveFileHelper } from '../../../core/containers/fileHelpers.ts'
+import { FILE_HELPER_LABEL, isPassiveFileHelper } from '#core/containers/fileHelpers.ts'
 
 const stringMap = z
   .record(z.string(), z.string())

@@ -1,8 +1,8 @@
 // Streams the volumes of all nodes, grouped by name, with an update after each node responds.
-import type { VolumeInventory } from '../../../../shared/model/data/volume.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { VolumeInventory } from '#shared/model/data/volume.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
 import { queryNodes } from '../../nodes/index.ts'
 import { groupVolumes } from './groupVolumes.ts'
 import { withLiveCopies } from './liveCopies.ts'

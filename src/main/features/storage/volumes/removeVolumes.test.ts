@@ -1,6 +1,6 @@
 import { beforeEach, expect, it, vi } from 'vitest'
-import { migrateVolume } from '../../../../shared/actions/storage.ts'
-import { MemorySwarm, volume } from '../../../../testing/engine/memorySwarm.ts'
+import { migrateVolume } from '#shared/actions/storage.ts'
+import { MemorySwarm, volume } from '#testing/engine/memorySwarm.ts'
 import { storageActions } from '../actions.ts'
 import { createVolume } from './volumeApi.ts'
 

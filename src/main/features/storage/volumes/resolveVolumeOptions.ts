@@ -2,10 +2,10 @@
 // so that other nodes can create an identical volume. Copying them here keeps any password out of the
 // renderer.
 import { z } from 'zod'
-import type { Engine } from '../../../core/docker/engine.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { collectFromServices } from '../../../core/state/read/rawServices.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import { collectFromServices } from '#core/state/read/rawServices.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
 import { unmaskSharePassword } from '../shares/unmaskSharePassword.ts'
 import type { MountAction } from '../mounts/mountVolume.ts'
 import { readVolumeUsage, type VolumeUsage } from './volumeUsage.ts'

@@ -1,24 +1,24 @@
 // Engine API calls that inspect, create and remove a volume on one node.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
-import { finishRequest } from '../../../core/docker/finishRequestAfterAbort.ts'
-import { inspectTask } from '../../../core/docker/api/services.ts'
-import { listContainers, inspectContainer, deleteContainer } from '../../../core/docker/api/containers.ts'
-import { isNotFound, orNull } from '../../../core/docker/notFound.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { list, parseRecord, text } from '#core/docker/fieldSchemas.ts'
+import { finishRequest } from '#core/docker/finishRequestAfterAbort.ts'
+import { inspectTask } from '#core/docker/api/services.ts'
+import { listContainers, inspectContainer, deleteContainer } from '#core/docker/api/containers.ts'
+import { isNotFound, orNull } from '#core/docker/notFound.ts'
 import {
   inspectRawVolume,
   createVolume as createDockerVolume,
   removeVolume as removeDockerVolume,
-} from '../../../core/docker/api/volumes.ts'
+} from '#core/docker/api/volumes.ts'
 import { copyLabel } from '../migration/copyVolumeData.ts'
-import { pause } from '../../../../shared/util/pause.ts'
-import { cleanPath, isHostPath } from '../../../../shared/storage/hostPaths.ts'
-import { TASK_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { pause } from '#shared/util/pause.ts'
+import { cleanPath, isHostPath } from '#shared/storage/hostPaths.ts'
+import { TASK_ID_LABEL } from '#shared/util/dockerLabels.ts'
 import { listBoundVolumes, usesPath } from '../mounts/hostMounts.ts'
-import { isPassiveFileHelper, removePassiveFileHelpers } from '../../../core/containers/fileHelpers.ts'
-import { isScratch } from '../../../core/containers/scratchContainers.ts'
+import { isPassiveFileHelper, removePassiveFileHelpers } from '#core/containers/fileHelpers.ts'
+import { isScratch } from '#core/containers/scratchContainers.ts'
 
 /** Returns the engine of a manager. */
 export type GetManager = (signal: AbortSignal) => Promise<Engine>

@@ -1,6 +1,6 @@
 // Compares where volumes store their files, for network shares and bind mounts. Volumes with different
 // options can point to the same files.
-import { shareAddress, volumeKind } from '../../../../shared/storage/shareOptions.ts'
+import { shareAddress, volumeKind } from '#shared/storage/shareOptions.ts'
 
 export interface DriverConfig {
   readonly driver: string

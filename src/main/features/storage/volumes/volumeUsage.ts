@@ -1,19 +1,19 @@
 // Finds the nodes that have a volume and the services that mount it. Also lists the nodes that could not
 // be reached.
-import { allNodes } from '../../../../shared/actions/images.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { VolumeService } from '../../../../shared/model/data/volume.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { allNodes } from '#shared/actions/images.ts'
+import { AppError } from '#shared/errors.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { VolumeService } from '#shared/model/data/volume.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import { readServiceMounts } from '../mounts/serviceMounts.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { isScratch } from '../../../core/containers/scratchContainers.ts'
+import type { ClusterState } from '#core/state/clusterState.ts'
+import type { ActionTools } from '#core/actions/actionTools.ts'
+import { isScratch } from '#core/containers/scratchContainers.ts'
 import { checkReachability } from '../../nodes/index.ts'
 import { listVolumeContainers, inspectVolume, type VolumeContainer } from './volumeApi.ts'
 import { findLiveCopies, type LiveCopies } from './liveCopies.ts'
-import { resolveNode } from '../../../../shared/swarm/nodeIdentity.ts'
+import { resolveNode } from '#shared/swarm/nodeIdentity.ts'
 
 export interface VolumeInstance {
   readonly node: SwarmNode

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { action } from '../../../../shared/actions/index.ts'
-import { contract } from '../../../../shared/contract/index.ts'
+import { action } from '#shared/actions/index.ts'
+import { contract } from '#shared/contract/index.ts'
 import { operationQuery, operationResult, runAction } from '../runActionAndWait.ts'
 import { parseInput, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { contract } from '../../../../shared/contract/index.ts'
-import { firstOf } from '../../../../shared/util/streams.ts'
+import { contract } from '#shared/contract/index.ts'
+import { firstOf } from '#shared/util/streams.ts'
 import { connectionQuery, parseQuery, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'

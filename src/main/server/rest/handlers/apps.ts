@@ -1,12 +1,12 @@
 // REST routes for apps that are built from Git repositories. These routes use snake_case fields, unlike
 // the underlying actions.
 import { z } from 'zod'
-import { appName, changeApp, deployApp } from '../../../../shared/actions/apps.ts'
-import { acceptDataLoss, acceptOutage } from '../../../../shared/actions/describeAction.ts'
-import { action } from '../../../../shared/actions/index.ts'
-import { contract } from '../../../../shared/contract/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { appCommits, appSource, appOverrides, type App } from '../../../../shared/model/apps/app.ts'
+import { appName, changeApp, deployApp } from '#shared/actions/apps.ts'
+import { acceptDataLoss, acceptOutage } from '#shared/actions/describeAction.ts'
+import { action } from '#shared/actions/index.ts'
+import { contract } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { appCommits, appSource, appOverrides, type App } from '#shared/model/apps/app.ts'
 import { actionFields } from '../routeMappings.ts'
 import {
   atField,

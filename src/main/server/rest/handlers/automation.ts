@@ -1,10 +1,10 @@
 // The REST API describes a rule's trigger with top-level fields. These handlers convert them to the rule's
 // `when` object.
 import { z } from 'zod'
-import { action, type Action } from '../../../../shared/actions/index.ts'
-import { contract } from '../../../../shared/contract/index.ts'
-import { AppError, type ErrorCode } from '../../../../shared/errors.ts'
-import { loadTrigger, type AutomationRule, type AutomationRun } from '../../../../shared/state/automation.ts'
+import { action, type Action } from '#shared/actions/index.ts'
+import { contract } from '#shared/contract/index.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
+import { loadTrigger, type AutomationRule, type AutomationRun } from '#shared/state/automation.ts'
 import { atField, waitFromQuery, waitQuery } from '../runActionAndWait.ts'
 import { connectionQuery, parseInput, resolveConnection, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'

@@ -1,5 +1,5 @@
-import { contract } from '../../../../shared/contract/index.ts'
-import { lastOf } from '../../../../shared/util/streams.ts'
+import { contract } from '#shared/contract/index.ts'
+import { lastOf } from '#shared/util/streams.ts'
 import { connectionQuery, parseQuery, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'

@@ -1,11 +1,11 @@
 // REST handlers for the swarm itself. The result of an action never contains join tokens or unlock keys, so
 // these handlers fetch them separately and add them to the response.
 import { z } from 'zod'
-import { action } from '../../../../shared/actions/index.ts'
-import { contract } from '../../../../shared/contract/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { joinRole } from '../../../../shared/model/swarm/swarm.ts'
-import { asAppError } from '../../../../shared/rpc/dispatch.ts'
+import { action } from '#shared/actions/index.ts'
+import { contract } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import { joinRole } from '#shared/model/swarm/swarm.ts'
+import { asAppError } from '#shared/rpc/dispatch.ts'
 import { actionFields } from '../routeMappings.ts'
 import { operationQuery, operationResult, runAction } from '../runActionAndWait.ts'
 import { connectionQuery, parseInput, parseQuery, resolveConnection } from '../request.ts'

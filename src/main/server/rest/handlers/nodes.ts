@@ -1,13 +1,9 @@
 import { z } from 'zod'
-import { action } from '../../../../shared/actions/index.ts'
-import { AppError, appErrorData } from '../../../../shared/errors.ts'
-import {
-  brokenRoute,
-  countDirections,
-  type NetworkState,
-} from '../../../../shared/model/setup/networkTest.ts'
-import type { Operation } from '../../../../shared/state/operation.ts'
-import type { NodeReadStatus } from '../../../../shared/model/data/volume.ts'
+import { action } from '#shared/actions/index.ts'
+import { AppError, appErrorData } from '#shared/errors.ts'
+import { brokenRoute, countDirections, type NetworkState } from '#shared/model/setup/networkTest.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import type { NodeReadStatus } from '#shared/model/data/volume.ts'
 import {
   LONG_WAIT_SECONDS,
   OperationError,
@@ -18,7 +14,7 @@ import {
 import { connectionQuery, parseInput, parseQuery, resolveConnection, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
-import { isNotFound } from '../../../core/docker/notFound.ts'
+import { isNotFound } from '#core/docker/notFound.ts'
 
 /** Parses a boolean query parameter. An invalid value is returned unchanged and fails validation later. */
 const flag = z

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { contract } from '../../../../shared/contract/index.ts'
-import { personDraft } from '../../../../shared/model/person.ts'
+import { contract } from '#shared/contract/index.ts'
+import { personDraft } from '#shared/model/person.ts'
 import { parseInput } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import { truncationMarker, type LogItem } from '../../../../shared/model/containers/logLine.ts'
+import { AppError } from '#shared/errors.ts'
+import { truncationMarker, type LogItem } from '#shared/model/containers/logLine.ts'
 import { parseServiceBody, serviceBody } from '../serviceBody.ts'
 import { atField, operationQuery, operationResult, runAction } from '../runActionAndWait.ts'
 import { connectionQuery, parseInput, parseQuery, resolveConnection } from '../request.ts'

@@ -1,20 +1,20 @@
 // Deploys a stack file with the same result as `docker stack deploy`.
 import { homedir } from 'node:os'
 import { z } from 'zod'
-import { KEEP_ENV_CHOICE } from '../../../../shared/compose/projectRecord.ts'
-import { acceptDataLoss, acceptOutage, pinStorage } from '../../../../shared/actions/describeAction.ts'
-import { contract } from '../../../../shared/contract/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { Operation } from '../../../../shared/state/operation.ts'
+import { KEEP_ENV_CHOICE } from '#shared/compose/projectRecord.ts'
+import { acceptDataLoss, acceptOutage, pinStorage } from '#shared/actions/describeAction.ts'
+import { contract } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Operation } from '#shared/state/operation.ts'
 import {
   resolveImage,
   stackFile,
   stackName,
   type StackSource,
   adaptChoices,
-} from '../../../../shared/model/swarm/stack.ts'
-import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
-import { MIB } from '../../../../shared/util/unitSizes.ts'
+} from '#shared/model/swarm/stack.ts'
+import { isAbsoluteLocalPath } from '#shared/text/localPath.ts'
+import { MIB } from '#shared/util/unitSizes.ts'
 import { operationResult, waitForOperation, waitFromBody } from '../runActionAndWait.ts'
 import { connectionQuery, parseInput, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'

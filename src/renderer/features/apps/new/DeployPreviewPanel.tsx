@@ -1,13 +1,13 @@
 // Lists the steps that Swarmdeck will take to create the app, based on the current cluster state. The page
 // shows the warnings next to its Create button, because this panel may be below the fold.
-import type { AppErrorData } from '../../../../shared/errors.ts'
-import type { ActionPreview } from '../../../../shared/state/operation.ts'
-import { ConsequenceList, splitConsequences } from '../../../ui/dialog/ConsequenceList.tsx'
-import { Details } from '../../../ui/dialog/Details.tsx'
-import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
-import { hexagonPath } from '../../../ui/chart/hexagon.ts'
-import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
-import { Panel } from '../../../ui/page/Panel.tsx'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { ActionPreview } from '#shared/state/operation.ts'
+import { ConsequenceList, splitConsequences } from '#ui/dialog/ConsequenceList.tsx'
+import { Details } from '#ui/dialog/Details.tsx'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
+import { hexagonPath } from '#ui/chart/hexagon.ts'
+import { LoadingRows } from '#ui/page/LoadingRows.tsx'
+import { Panel } from '#ui/page/Panel.tsx'
 import classes from './NewApp.module.css'
 
 export interface DeployPreviewPanelProps {

@@ -1,17 +1,13 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { AppPlan } from '../../../../shared/model/apps/app.ts'
-import { sampleMetrics } from '../../../../testing/shared/metricsSamples.ts'
-import type { Operation } from '../../../../shared/state/operation.ts'
-import { sampleOperation } from '../../../../testing/shared/samples.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  type FakeHandlers,
-} from '../../../../testing/renderer/renderCluster.tsx'
-import { fakeDrafts } from '../../../../testing/renderer/fakeDrafts.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AppPlan } from '#shared/model/apps/app.ts'
+import { sampleMetrics } from '#testing/shared/metricsSamples.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { sampleOperation } from '#testing/shared/samples.ts'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
+import { fakeDrafts } from '#testing/renderer/fakeDrafts.ts'
 import { NewAppPage } from './NewAppPage.tsx'
 
 const plan: AppPlan = {

@@ -1,19 +1,13 @@
 // Form logic for the New app page. The user's edits override the settings detected in the repository.
-import type { ActionInput } from '../../../../shared/actions/index.ts'
-import { isClientVariable, findBuildSecrets } from '../../../../shared/apps/parseDockerfile.ts'
-import { cleanTypedPath, isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
-import type {
-  AppPlan,
-  AppSource,
-  AppType,
-  AppOverrides,
-  RepositoryRefs,
-} from '../../../../shared/model/apps/app.ts'
-import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'
-import type { ProxySettings } from '../../../../shared/model/apps/proxy.ts'
-import type { FieldErrors, Validated } from '../../../ui/form/validation.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { isClientVariable, findBuildSecrets } from '#shared/apps/parseDockerfile.ts'
+import { cleanTypedPath, isAbsoluteLocalPath } from '#shared/text/localPath.ts'
+import type { AppPlan, AppSource, AppType, AppOverrides, RepositoryRefs } from '#shared/model/apps/app.ts'
+import { volumesFor } from '#shared/apps/newAppDefaults.ts'
+import type { ProxySettings } from '#shared/model/apps/proxy.ts'
+import type { FieldErrors, Validated } from '#ui/form/validation.ts'
 import { validateAction } from '../../actions/validateAction.ts'
-import { safeDecode } from '../../../../shared/text/strings.ts'
+import { safeDecode } from '#shared/text/strings.ts'
 
 /** `secret` refers to an existing swarm secret. `newSecret` is a secret that is created with the app. */
 export type VariableKind = 'value' | 'secret' | 'newSecret'

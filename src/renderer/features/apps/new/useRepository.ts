@@ -1,11 +1,11 @@
 // Reads a repository shortly after its URL is entered, and again when the branch or folder changes.
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useEffect, useEffectEvent, useRef, useState } from 'react'
-import type { AppErrorData } from '../../../../shared/errors.ts'
-import type { Client } from '../../../../shared/contract/index.ts'
-import type { AppSource, RepositoryRefs } from '../../../../shared/model/apps/app.ts'
-import { useClient } from '../../../api/ApiProvider.tsx'
-import { errorData } from '../../../api/keepStreamOpen.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { Client } from '#shared/contract/index.ts'
+import type { AppSource, RepositoryRefs } from '#shared/model/apps/app.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
 import { isCompleteUrl } from './newAppForm.ts'
 
 const DEBOUNCE_MS = 600

@@ -1,12 +1,12 @@
 // Shows the cluster's webhook URL and last delivery on an app's page.
 import { Button } from '@mantine/core'
-import type { App } from '../../../../shared/model/apps/app.ts'
-import { useConnectionId, useHasServers } from '../../../api/clusterHooks.ts'
-import { errorData } from '../../../api/keepStreamOpen.ts'
-import { DisabledReason } from '../../../ui/DisabledReason.tsx'
-import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
-import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
-import { Panel } from '../../../ui/page/Panel.tsx'
+import type { App } from '#shared/model/apps/app.ts'
+import { useConnectionId, useHasServers } from '#api/clusterHooks.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
+import { LoadingRows } from '#ui/page/LoadingRows.tsx'
+import { Panel } from '#ui/page/Panel.tsx'
 import classes from '../Apps.module.css'
 import {
   CopyableText,

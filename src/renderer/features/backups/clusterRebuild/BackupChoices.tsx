@@ -1,7 +1,7 @@
 import { Select } from '@mantine/core'
-import type { RebuildProposal } from '../../../../shared/contract/rebuild.ts'
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import { formatExact } from '../../../ui/format.ts'
+import type { RebuildProposal } from '#shared/contract/rebuild.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { formatExact } from '#ui/format.ts'
 
 interface BackupChoicesProps {
   readonly choices: NonNullable<RebuildProposal['backups']>

@@ -1,8 +1,8 @@
 import { Checkbox, Textarea } from '@mantine/core'
 import { useState } from 'react'
-import type { RebuildProposal } from '../../../../shared/contract/rebuild.ts'
-import { plainText } from '../../../ui/form/inputProps.ts'
-import { formatList } from '../../../ui/format.ts'
+import type { RebuildProposal } from '#shared/contract/rebuild.ts'
+import { plainText } from '#ui/form/inputProps.ts'
+import { formatList } from '#ui/format.ts'
 import classes from './Rebuild.module.css'
 
 interface MissingSecretsProps {

@@ -1,9 +1,9 @@
 import { Select } from '@mantine/core'
-import type { RebuildProposal } from '../../../../shared/contract/rebuild.ts'
-import { useLiveCluster } from '../../../api/clusterHooks.ts'
-import { formatList } from '../../../ui/format.ts'
+import type { RebuildProposal } from '#shared/contract/rebuild.ts'
+import { useLiveCluster } from '#api/clusterHooks.ts'
+import { formatList } from '#ui/format.ts'
 import { searchableSelectProps } from '../../../theme/searchableSelectProps.ts'
-import { SimpleTable } from '../../../ui/table/SimpleTable.tsx'
+import { SimpleTable } from '#ui/table/SimpleTable.tsx'
 import classes from './Rebuild.module.css'
 
 interface NodeMappingProps {

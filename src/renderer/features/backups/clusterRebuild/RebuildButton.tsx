@@ -1,6 +1,6 @@
 import { Button, type ButtonProps } from '@mantine/core'
-import { useConnectionId } from '../../../api/clusterHooks.ts'
-import { DisabledReason } from '../../../ui/DisabledReason.tsx'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
 import { useDisabledReason, useGlobalRoleBlock } from '../../actions/useDisabledReason.ts'
 import { openRebuildDialog } from './openRebuildDialog.tsx'
 import type { RebuildPreset } from './RebuildDialog.tsx'

@@ -1,9 +1,9 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import type { DefinitionSummary } from '../../../../shared/storage/clusterDefinitionManifest.ts'
-import { renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
-import { sampleOperation } from '../../../../testing/shared/samples.ts'
+import type { DefinitionSummary } from '#shared/storage/clusterDefinitionManifest.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
+import { sampleOperation } from '#testing/shared/samples.ts'
 import { proposeDefinition } from './selectClusterDefinition.ts'
 import { RebuildDialog } from './RebuildDialog.tsx'
 

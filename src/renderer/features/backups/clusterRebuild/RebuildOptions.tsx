@@ -1,7 +1,7 @@
 // Offers remedies for the services that cannot start as they were backed up.
 import { Checkbox } from '@mantine/core'
-import type { ActionPreview } from '../../../../shared/state/operation.ts'
-import { formatList } from '../../../ui/format.ts'
+import type { ActionPreview } from '#shared/state/operation.ts'
+import { formatList } from '#ui/format.ts'
 
 type Offers = NonNullable<ActionPreview['rebuildOffers']>
 export type RebuildOptionValues = Readonly<Partial<Record<keyof Offers, boolean>>>

@@ -1,8 +1,8 @@
 // Warns about restore target nodes that Swarmdeck cannot connect to. Restoring data to a worker requires the
 // worker's SSH host key and credentials, which a new Swarmdeck installation may not have yet.
-import { ClusterContext, useLiveCluster } from '../../../api/clusterHooks.ts'
-import { formatList } from '../../../ui/format.ts'
-import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
+import { ClusterContext, useLiveCluster } from '#api/clusterHooks.ts'
+import { formatList } from '#ui/format.ts'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 import { ConnectNodesButton } from '../../nodeConnections/ConnectNodesButton.tsx'
 import { useNodeConnections } from '../../nodeConnections/useNodeConnections.ts'
 import classes from '../Backups.module.css'

@@ -1,6 +1,6 @@
 import { lazy, Suspense } from 'react'
-import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
-import { openDialog } from '../../../ui/dialog/openDialog.tsx'
+import { LoadingRows } from '#ui/page/LoadingRows.tsx'
+import { openDialog } from '#ui/dialog/openDialog.tsx'
 import type { RebuildPreset } from './RebuildDialog.tsx'
 
 // Load the dialog lazily. The Overview page imports this module, and would otherwise load the backup

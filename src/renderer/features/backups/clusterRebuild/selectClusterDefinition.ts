@@ -1,6 +1,6 @@
 // Decides which configuration backups ("definitions") the restore dialog lists, and which one it preselects.
-import type { DefinitionSummary } from '../../../../shared/storage/clusterDefinitionManifest.ts'
-import { formatExact, formatPlural } from '../../../ui/format.ts'
+import type { DefinitionSummary } from '#shared/storage/clusterDefinitionManifest.ts'
+import { formatExact, formatPlural } from '#ui/format.ts'
 
 export const containsStack = (definition: DefinitionSummary, stack: string | undefined): boolean =>
   stack === undefined || definition.stacks.includes(stack)

@@ -1,5 +1,5 @@
 import { Select } from '@mantine/core'
-import type { Availability } from '../../../../shared/model/swarm/node.ts'
+import type { Availability } from '#shared/model/swarm/node.ts'
 
 export interface AvailabilitySelectProps {
   readonly value: Availability

@@ -1,6 +1,6 @@
 // A button for leaving the swarm, which works even if the cluster state cannot be loaded.
 import { Button } from '@mantine/core'
-import { DisabledReason } from '../../../ui/DisabledReason.tsx'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
 import { useActionDialog } from '../../actions/useActionDialog.tsx'
 import { useBlockedWithoutSwarm } from '../../actions/useDisabledReason.ts'
 

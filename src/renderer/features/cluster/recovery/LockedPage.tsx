@@ -1,7 +1,7 @@
 // Shown for a locked manager. The user can enter the key, use the saved key or leave the swarm.
 import { useState } from 'react'
-import { useSwarmOperations } from '../../../api/useSwarmDetails.ts'
-import { Panel } from '../../../ui/page/Panel.tsx'
+import { useSwarmOperations } from '#api/useSwarmDetails.ts'
+import { Panel } from '#ui/page/Panel.tsx'
 import { LeaveButton } from './LeaveButton.tsx'
 import type { ProblemPageProps } from './NoSwarmPage.tsx'
 import classes from './Recovery.module.css'

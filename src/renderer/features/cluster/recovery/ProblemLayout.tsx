@@ -2,9 +2,9 @@
 import { Button } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
-import type { Connection } from '../../../../shared/model/connection.ts'
-import { StatusGlyph } from '../../../ui/status/StatusGlyph.tsx'
-import type { Status } from '../../../ui/status/status.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
+import type { Status } from '#ui/status/status.ts'
 import { useConnectionDialogs } from '../../connections/connectionDialogsContext.ts'
 import classes from './Recovery.module.css'
 

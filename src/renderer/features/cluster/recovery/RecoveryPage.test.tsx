@@ -1,8 +1,8 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
-import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
+import { manager, recovery } from '#testing/renderer/recoveryFixtures.ts'
 import { RecoveryPage } from './RecoveryPage.tsx'
 
 it('lists the nodes that must rejoin after a forced new cluster, and offers to add them', async () => {

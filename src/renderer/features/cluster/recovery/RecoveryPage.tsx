@@ -1,4 +1,4 @@
-import { useCluster } from '../../../api/clusterHooks.ts'
+import { useCluster } from '#api/clusterHooks.ts'
 import { RecoveryView } from './RecoveryView.tsx'
 
 /** Shows `RecoveryView` at its own URL, so that the user can also open it while the swarm has quorum. */

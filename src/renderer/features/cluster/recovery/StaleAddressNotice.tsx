@@ -1,8 +1,8 @@
 // Warns if the connected manager advertises an IP address that the host no longer has, and shows how to
 // fix this.
-import type { LostAddress } from '../../../../shared/model/swarm/swarm.ts'
-import { AttentionNotice } from '../../../ui/notice/AttentionNotice.tsx'
-import { CommandLine } from '../../../ui/CommandLine.tsx'
+import type { LostAddress } from '#shared/model/swarm/swarm.ts'
+import { AttentionNotice } from '#ui/notice/AttentionNotice.tsx'
+import { CommandLine } from '#ui/CommandLine.tsx'
 
 export function StaleAddressNotice({ stale: { name, old, now, commands } }: { readonly stale: LostAddress }) {
   return (

@@ -1,5 +1,5 @@
-import type { Connection } from '../../../../shared/model/connection.ts'
-import { isLoopbackHost } from '../../../../shared/util/loopback.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import { isLoopbackHost } from '#shared/util/loopback.ts'
 
 /**
  * Suggests the address that a node should advertise to the swarm. The first choice is the address that

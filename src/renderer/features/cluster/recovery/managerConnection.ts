@@ -1,6 +1,6 @@
 // Derives connection settings for another manager from the current connection.
-import type { Connection, DiscoveredEndpoint, SshHop } from '../../../../shared/model/connection.ts'
-import type { ManagerDiagnosis } from '../../../../shared/model/swarm/swarm.ts'
+import type { Connection, DiscoveredEndpoint, SshHop } from '#shared/model/connection.ts'
+import type { ManagerDiagnosis } from '#shared/model/swarm/swarm.ts'
 import { hostOf } from './advertiseAddress.ts'
 
 /** Returns values for the connection form: the manager's address with the current connection's credentials. */

@@ -1,7 +1,7 @@
 // Labels for manager states and quorum on the recovery page.
-import type { ManagerDiagnosis, Recovery } from '../../../../shared/model/swarm/swarm.ts'
-import type { LabeledStatus } from '../../../ui/status/status.ts'
-import { formatPlural } from '../../../ui/format.ts'
+import type { ManagerDiagnosis, Recovery } from '#shared/model/swarm/swarm.ts'
+import type { LabeledStatus } from '#ui/status/status.ts'
+import { formatPlural } from '#ui/format.ts'
 
 const labels: Readonly<Record<ManagerDiagnosis['state'], LabeledStatus>> = {
   connected: { status: 'ok', word: 'This connection' },

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { connection } from '../../../../testing/renderer/apiFixtures.ts'
+import { connection } from '#testing/renderer/apiFixtures.ts'
 import { suggestAdvertiseAddress, hostOf } from './advertiseAddress.ts'
 import { emptyInitForm, validateInitForm } from './InitDialog.tsx'
 import { emptyJoinForm, parseJoinCommand, validateJoinForm } from './NoSwarmPage.tsx'
 import { suggestManagerConnection, findSavedConnection } from './managerConnection.ts'
 import { describeQuorum } from './managerStatus.ts'
-import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
+import { manager, recovery } from '#testing/renderer/recoveryFixtures.ts'
 
 const ssh = (host: string) => ({
   kind: 'ssh' as const,

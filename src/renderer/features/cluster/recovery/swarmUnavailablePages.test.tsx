@@ -2,18 +2,14 @@
 import { cleanup, screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
-import { AppError, type ErrorCode } from '../../../../shared/errors.ts'
-import type { SshEndpoint } from '../../../../shared/model/connection.ts'
-import { connection } from '../../../../testing/renderer/apiFixtures.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  type FakeHandlers,
-} from '../../../../testing/renderer/renderCluster.tsx'
-import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
-import { preview } from '../../../../testing/renderer/previewFixture.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
+import type { SshEndpoint } from '#shared/model/connection.ts'
+import { connection } from '#testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
+import { operation } from '#testing/renderer/clusterFixtures.ts'
+import { preview } from '#testing/renderer/previewFixture.ts'
 import { SwarmUnavailable } from '../../appShell/SwarmUnavailable.tsx'
-import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
+import { manager, recovery } from '#testing/renderer/recoveryFixtures.ts'
 
 const sshEndpoint = (host: string): SshEndpoint => ({
   kind: 'ssh',

@@ -1,8 +1,8 @@
 // Lists the connected host's IP addresses and suggests which one to use as the swarm advertise address.
 import { useQuery } from '@tanstack/react-query'
-import type { Connection } from '../../../../shared/model/connection.ts'
-import { useClient } from '../../../api/ApiProvider.tsx'
-import { keys } from '../../../api/queries.ts'
+import type { Connection } from '#shared/model/connection.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { keys } from '#api/queries.ts'
 import { suggestAdvertiseAddress } from './advertiseAddress.ts'
 
 export interface HostAddresses {

@@ -1,8 +1,8 @@
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
-import { DisabledReason } from '../../../ui/DisabledReason.tsx'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
-import { useHasServers } from '../../../api/clusterHooks.ts'
+import { useHasServers } from '#api/clusterHooks.ts'
 
 interface AddNodeButtonProps {
   readonly onClick: () => void

@@ -1,18 +1,18 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { ExposureReview } from '../../../../shared/state/exposure.ts'
-import type { Operation } from '../../../../shared/state/operation.ts'
-import { connection, node, service } from '../../../../testing/renderer/apiFixtures.ts'
-import { details, operation } from '../../../../testing/renderer/clusterFixtures.ts'
+import { AppError } from '#shared/errors.ts'
+import type { ExposureReview } from '#shared/state/exposure.ts'
+import type { Operation } from '#shared/state/operation.ts'
+import { connection, node, service } from '#testing/renderer/apiFixtures.ts'
+import { details, operation } from '#testing/renderer/clusterFixtures.ts'
 import {
   accessibilityFindings,
   renderCluster,
   threeManagers,
   type FakeHandlers,
   type RenderClusterOptions,
-} from '../../../../testing/renderer/renderCluster.tsx'
+} from '#testing/renderer/renderCluster.tsx'
 import { AddNodeDialog } from './AddNodeDialog.tsx'
 import { JoinTokensDialog } from './JoinTokensDialog.tsx'
 import { describeExtraManager } from './managerAdvice.ts'

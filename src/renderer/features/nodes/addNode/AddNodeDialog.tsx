@@ -1,13 +1,13 @@
 // Adds a node over SSH with the setup wizard, or with a join command that the user runs on the server.
 import { Button, Modal, UnstyledButton } from '@mantine/core'
 import { IconServer, IconTerminal2 } from '@tabler/icons-react'
-import { DEMO_IS_OFFLINE } from '../../../../shared/swarm/demoNode.ts'
-import { useClusterSelect, useConnectionId } from '../../../api/clusterHooks.ts'
-import { DisabledReason } from '../../../ui/DisabledReason.tsx'
+import { DEMO_IS_OFFLINE } from '#shared/swarm/demoNode.ts'
+import { useClusterSelect, useConnectionId } from '#api/clusterHooks.ts'
+import { DisabledReason } from '#ui/DisabledReason.tsx'
 import { useDisabledReason, useGlobalRoleBlock } from '../../actions/useDisabledReason.ts'
 import { useStartSetup } from '../../setup/useStartSetup.ts'
 import { JoinWithCommand } from './JoinWithCommand.tsx'
-import dialog from '../../../ui/form/DialogForm.module.css'
+import dialog from '#ui/form/DialogForm.module.css'
 import classes from './AddNode.module.css'
 
 interface AddNodeDialogProps {

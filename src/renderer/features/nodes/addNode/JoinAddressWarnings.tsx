@@ -1,8 +1,8 @@
 // Warns that a join would fail or cause harm, because the swarm has an outdated address of a manager.
-import type { SwarmDetails } from '../../../../shared/model/swarm/swarm.ts'
-import { explainLoopbackAddress } from '../../../../shared/network/loopbackAddress.ts'
-import { AttentionNotice } from '../../../ui/notice/AttentionNotice.tsx'
-import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
+import type { SwarmDetails } from '#shared/model/swarm/swarm.ts'
+import { explainLoopbackAddress } from '#shared/network/loopbackAddress.ts'
+import { AttentionNotice } from '#ui/notice/AttentionNotice.tsx'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 
 interface WarningProps {
   readonly details: SwarmDetails | null

@@ -1,13 +1,13 @@
 // Lists the services that cannot reach each other because of packet loss.
 import { Link } from 'react-router'
-import { findUnreachableServices } from '../../../../shared/network/unreachableServices.ts'
-import type { BrokenRoute } from '../../../../shared/model/setup/networkTest.ts'
-import { address } from '../../../api/pageUrls.ts'
-import { allTasks } from '../../../api/applyClusterChanges.ts'
-import { useCluster } from '../../../api/clusterHooks.ts'
-import { formatCount, formatList, formatPlural } from '../../../ui/format.ts'
-import { Panel } from '../../../ui/page/Panel.tsx'
-import { StatusGlyph } from '../../../ui/status/StatusGlyph.tsx'
+import { findUnreachableServices } from '#shared/network/unreachableServices.ts'
+import type { BrokenRoute } from '#shared/model/setup/networkTest.ts'
+import { address } from '#api/pageUrls.ts'
+import { allTasks } from '#api/applyClusterChanges.ts'
+import { useCluster } from '#api/clusterHooks.ts'
+import { formatCount, formatList, formatPlural } from '#ui/format.ts'
+import { Panel } from '#ui/page/Panel.tsx'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
 import classes from './NetworkTest.module.css'
 
 const MAX_ROWS = 8

@@ -3,7 +3,7 @@
 // With more than 12 nodes, the cells are compact and the headers are sticky.
 import { memo, useState, type KeyboardEvent, type MouseEvent } from 'react'
 import classes from './ConnectivityGrid.module.css'
-import typography from '../../../ui/typography.module.css'
+import typography from '#ui/typography.module.css'
 
 /** `waiting` means that the connection has not been tested yet. */
 export type CellState = 'open' | 'blocked' | 'busy' | 'waiting' | 'unknown'

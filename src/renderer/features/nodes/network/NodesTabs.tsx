@@ -1,9 +1,9 @@
 import { NavLink } from 'react-router'
-import { address } from '../../../api/pageUrls.ts'
-import { useClusterSelect, useConnectionId, useHasServers } from '../../../api/clusterHooks.ts'
-import { formatCount } from '../../../ui/format.ts'
-import { StatusGlyph } from '../../../ui/status/StatusGlyph.tsx'
-import classes from '../../../ui/page/PageTabs.module.css'
+import { address } from '#api/pageUrls.ts'
+import { useClusterSelect, useConnectionId, useHasServers } from '#api/clusterHooks.ts'
+import { formatCount } from '#ui/format.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
+import classes from '#ui/page/PageTabs.module.css'
 
 export function NodesTabs() {
   const connectionId = useConnectionId()

@@ -1,8 +1,8 @@
 // A dialog that blocks access to the swarm ports from outside the swarm. The user can allow extra addresses.
 import { TextInput } from '@mantine/core'
-import type { ActionInput } from '../../../../shared/actions/index.ts'
-import { monoText } from '../../../ui/form/inputProps.ts'
-import { useFormState } from '../../../ui/form/useFormState.ts'
+import type { ActionInput } from '#shared/actions/index.ts'
+import { monoText } from '#ui/form/inputProps.ts'
+import { useFormState } from '#ui/form/useFormState.ts'
 import type { ActionDialogProps } from '../../actions/useActionDialog.tsx'
 import { DraftActionForm } from '../../actions/DraftActionForm.tsx'
 import { validateAction } from '../../actions/validateAction.ts'

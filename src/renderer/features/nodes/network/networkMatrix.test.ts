@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { BrokenRoute, NetworkTest } from '../../../../shared/model/setup/networkTest.ts'
+import type { BrokenRoute, NetworkTest } from '#shared/model/setup/networkTest.ts'
 import { cellsOf, describeRun, selectVisibleNodes, summarizeTest } from './networkMatrix.ts'
 
 const broken = (from: string, to: string): BrokenRoute => ({

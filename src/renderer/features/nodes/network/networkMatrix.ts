@@ -1,13 +1,13 @@
 // Converts the result of a network test into cells for the connectivity grid and a one-sentence summary.
-import type { ReachPort } from '../../../../shared/model/setup/machineCheck.ts'
+import type { ReachPort } from '#shared/model/setup/machineCheck.ts'
 import {
   countDirections,
   getRouteState,
   type BrokenRoute,
   type NetworkRun,
   type NetworkTest,
-} from '../../../../shared/model/setup/networkTest.ts'
-import { formatCount, formatList } from '../../../ui/format.ts'
+} from '#shared/model/setup/networkTest.ts'
+import { formatCount, formatList } from '#ui/format.ts'
 import type { CellState, PairCell } from './ConnectivityGrid.tsx'
 
 /** The tested ports, in the order in which they appear in each grid cell. */

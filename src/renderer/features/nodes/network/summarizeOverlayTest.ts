@@ -1,5 +1,5 @@
-import type { MeshResult, OverlayTest } from '../../../../shared/model/setup/networkTest.ts'
-import { formatList } from '../../../ui/format.ts'
+import type { MeshResult, OverlayTest } from '#shared/model/setup/networkTest.ts'
+import { formatList } from '#ui/format.ts'
 
 interface OverlaySummary {
   readonly status: 'ok' | 'idle' | 'warn' | 'bad'

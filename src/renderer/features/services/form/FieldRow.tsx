@@ -4,7 +4,7 @@ import { IconArrowBackUp } from '@tabler/icons-react'
 import { useId, type ReactNode } from 'react'
 import { matchesQuery, useFormPage, type FieldChange } from './formPageContext.ts'
 import classes from './ServiceForm.module.css'
-import typography from '../../../ui/typography.module.css'
+import typography from '#ui/typography.module.css'
 
 export interface FieldRowProps {
   readonly label: string

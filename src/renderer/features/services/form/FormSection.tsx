@@ -1,7 +1,7 @@
 // A collapsible group of settings. Its header shows a summary and the number of changed settings.
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useId, useState, type ReactNode } from 'react'
-import { formatPlural } from '../../../ui/format.ts'
+import { formatPlural } from '#ui/format.ts'
 import { matchesQuery, FormPageContext, isWithin, getFieldChanges, useFormPage } from './formPageContext.ts'
 import { hasCustomValue } from './hasCustomValue.ts'
 import classes from './ServiceForm.module.css'

@@ -2,17 +2,17 @@
 import { ActionIcon, Button, Popover, Textarea, TextInput } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { Fragment, useState } from 'react'
-import { parseEnvStatement } from '../../../../shared/compose/parseEnvStatement.ts'
-import { AddButton } from '../../../ui/AddButton.tsx'
-import { formatPlural } from '../../../ui/format.ts'
-import typography from '../../../ui/typography.module.css'
+import { parseEnvStatement } from '#shared/compose/parseEnvStatement.ts'
+import { AddButton } from '#ui/AddButton.tsx'
+import { formatPlural } from '#ui/format.ts'
+import typography from '#ui/typography.module.css'
 import { PreviousValue } from './FieldRow.tsx'
 import { matchesQuery, getFieldChanges, useFormPage } from './formPageContext.ts'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
 import type { PairValues } from './formValues.ts'
 import classes from './ServiceForm.module.css'
-import { ValueInput } from '../../../ui/form/ValueInput.tsx'
+import { ValueInput } from '#ui/form/ValueInput.tsx'
 
 export function EnvironmentSection({ form }: SectionProps) {
   const pairs = form.values.env.map(({ name, ...rest }) => ({ key: name, ...rest }))

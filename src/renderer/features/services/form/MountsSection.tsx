@@ -1,5 +1,5 @@
 import { Checkbox, Select, TextInput } from '@mantine/core'
-import { AddButton } from '../../../ui/AddButton.tsx'
+import { AddButton } from '#ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
 import { useFormPage } from './formPageContext.ts'
 import { FormSection } from './FormSection.tsx'

@@ -1,8 +1,8 @@
 // The network, placement and resource sections of the service form.
 import { Autocomplete, MultiSelect } from '@mantine/core'
-import type { Network } from '../../../../shared/model/swarm/network.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { AddButton } from '../../../ui/AddButton.tsx'
+import type { Network } from '#shared/model/swarm/network.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import { AddButton } from '#ui/AddButton.tsx'
 import { FieldList, FieldRow } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'

@@ -1,13 +1,13 @@
 // The restart, update, rollback and health check sections of the service form.
 import { SegmentedControl, Switch } from '@mantine/core'
-import { getSettingRow, type SingleField } from '../../../../shared/services/settings.ts'
+import { getSettingRow, type SingleField } from '#shared/services/settings.ts'
 import { FieldRow } from './FieldRow.tsx'
 import { useFormPage } from './formPageContext.ts'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
 import { SettingRows } from './SettingRows.tsx'
 import classes from './ServiceForm.module.css'
-import { ValueInput } from '../../../ui/form/ValueInput.tsx'
+import { ValueInput } from '#ui/form/ValueInput.tsx'
 
 export function RestartSection({ form }: SectionProps) {
   const { isNew } = useFormPage()

@@ -1,7 +1,7 @@
 // The form section for published ports. Ingress mode publishes a port on all nodes. Host mode publishes it only
 // on the nodes that run a task.
 import { NumberInput, Select } from '@mantine/core'
-import { AddButton } from '../../../ui/AddButton.tsx'
+import { AddButton } from '#ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
 import { useFormPage } from './formPageContext.ts'
 import { FormSection } from './FormSection.tsx'

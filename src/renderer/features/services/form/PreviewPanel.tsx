@@ -1,8 +1,8 @@
 // The preview panel next to the service form.
 import type { ReactNode } from 'react'
-import type { Consequence } from '../../../../shared/state/operation.ts'
-import { ConsequenceList, splitConsequences } from '../../../ui/dialog/ConsequenceList.tsx'
-import { Details } from '../../../ui/dialog/Details.tsx'
+import type { Consequence } from '#shared/state/operation.ts'
+import { ConsequenceList, splitConsequences } from '#ui/dialog/ConsequenceList.tsx'
+import { Details } from '#ui/dialog/Details.tsx'
 import classes from './ServiceForm.module.css'
 
 export interface PreviewPanelProps {

@@ -1,9 +1,9 @@
 // The form section for mounting secrets and configs as files in the container. It lists their names and
 // never reads their contents.
 import { Select, TextInput } from '@mantine/core'
-import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
+import type { SpecNames } from '#shared/services/serviceSettings.ts'
 import { searchableSelectProps } from '../../../theme/searchableSelectProps.ts'
-import { AddButton } from '../../../ui/AddButton.tsx'
+import { AddButton } from '#ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'

@@ -2,18 +2,18 @@
 // `getSettingRow` provides each setting's label, hint and input type.
 import { NumberInput, Select, Switch, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
-import { getPath, textOf } from '../../../../shared/util/json.ts'
+import { getPath, textOf } from '#shared/util/json.ts'
 import {
   fieldsInSection,
   getSettingRow,
   type SettingSection,
   type SingleField,
-} from '../../../../shared/services/settings.ts'
+} from '#shared/services/settings.ts'
 import { FieldRow } from './FieldRow.tsx'
 import type { SectionProps } from './formTypes.ts'
 import classes from './ServiceForm.module.css'
-import typography from '../../../ui/typography.module.css'
-import { ValueInput } from '../../../ui/form/ValueInput.tsx'
+import typography from '#ui/typography.module.css'
+import { ValueInput } from '#ui/form/ValueInput.tsx'
 
 export interface SettingRowsProps extends SectionProps {
   readonly section: SettingSection

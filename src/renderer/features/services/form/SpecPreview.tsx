@@ -1,6 +1,6 @@
 // Shows the service spec as JSON with the user's edits applied, and highlights the changed lines.
-import { getPath, isRecord, stableStringify, type Json } from '../../../../shared/util/json.ts'
-import { CopyButton } from '../../../ui/CopyButton.tsx'
+import { getPath, isRecord, stableStringify, type Json } from '#shared/util/json.ts'
+import { CopyButton } from '#ui/CopyButton.tsx'
 import classes from './ServiceForm.module.css'
 
 export interface SpecPreviewProps {

@@ -1,8 +1,8 @@
 // Defines the values that the user enters in the service form. Validates them and converts them to a
 // `ServiceDraft`.
-import { getPath, textOf, withPath } from '../../../../shared/util/json.ts'
-import { serviceDraft, type ServiceDraft } from '../../../../shared/services/serviceSpec.ts'
-import { settingKinds } from '../../../../shared/services/settingKinds.ts'
+import { getPath, textOf, withPath } from '#shared/util/json.ts'
+import { serviceDraft, type ServiceDraft } from '#shared/services/serviceSpec.ts'
+import { settingKinds } from '#shared/services/settingKinds.ts'
 import {
   isSingleField,
   getSettingRow,
@@ -10,11 +10,11 @@ import {
   singleFields,
   formatSettingInput,
   type SingleField,
-} from '../../../../shared/services/settings.ts'
-import { shellWords } from '../../../../shared/text/shellWords.ts'
-import { parseBytes } from '../../../../shared/text/units.ts'
-import type { FieldErrors } from '../../../ui/form/validation.ts'
-import { formatPlural } from '../../../ui/format.ts'
+} from '#shared/services/settings.ts'
+import { shellWords } from '#shared/text/shellWords.ts'
+import { parseBytes } from '#shared/text/units.ts'
+import type { FieldErrors } from '#ui/form/validation.ts'
+import { formatPlural } from '#ui/format.ts'
 
 /**
  * The text in each form field that holds a single value. A dotted name such as `limits.nanoCpus` becomes a

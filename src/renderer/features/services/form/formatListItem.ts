@@ -1,6 +1,6 @@
 // Formats one item of a list setting, such as a port or a mount.
 // The text appears in section summaries, and as the previous value of an edited field.
-import { isRecord, textOf } from '../../../../shared/util/json.ts'
+import { isRecord, textOf } from '#shared/util/json.ts'
 
 /** For example, `8080:80/tcp`, `db-data:/data`, `db-password` or `LOG=info`. */
 export function formatListItem(item: unknown): string {

@@ -1,4 +1,4 @@
-import { stableStringify } from '../../../../shared/util/json.ts'
+import { stableStringify } from '#shared/util/json.ts'
 import type { FormPageState } from './formPageContext.ts'
 import { emptyForm, type FormValues } from './formValues.ts'
 import { getFormValue } from './specFormMapping.ts'

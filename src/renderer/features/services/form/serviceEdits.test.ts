@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Json } from '../../../../shared/util/json.ts'
+import type { Json } from '#shared/util/json.ts'
 import {
   findConflicts,
   computeEdits,

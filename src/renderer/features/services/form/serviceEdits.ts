@@ -1,21 +1,17 @@
 // Converts the user's form edits to a list of service changes. Also merges in changes that someone else made
 // to the service while the form was open.
-import { listOf, textOf, type Json } from '../../../../shared/util/json.ts'
-import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
-import {
-  serviceChange,
-  type PairField,
-  type ServiceChange,
-} from '../../../../shared/services/serviceChange.ts'
+import { listOf, textOf, type Json } from '#shared/util/json.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
+import { serviceChange, type PairField, type ServiceChange } from '#shared/services/serviceChange.ts'
 import {
   isSameSetting,
   readSpecPairs,
   readSetting,
   withSetting,
   type SpecNames,
-} from '../../../../shared/services/serviceSettings.ts'
-import type { FieldErrors } from '../../../ui/form/validation.ts'
-import { imageParts } from '../../../ui/format.ts'
+} from '#shared/services/serviceSettings.ts'
+import type { FieldErrors } from '#ui/form/validation.ts'
+import { imageParts } from '#ui/format.ts'
 import { formatListItem } from './formatListItem.ts'
 import { createFieldParser, toDraft, type FormValues, type PairValues } from './formValues.ts'
 import {

@@ -1,13 +1,6 @@
 // Converts between the spec of an existing service and the form values.
-import {
-  getPath,
-  listOf,
-  numberOf,
-  stableStringify,
-  textOf,
-  type Json,
-} from '../../../../shared/util/json.ts'
-import type { PairField, SettingField } from '../../../../shared/services/serviceChange.ts'
+import { getPath, listOf, numberOf, stableStringify, textOf, type Json } from '#shared/util/json.ts'
+import type { PairField, SettingField } from '#shared/services/serviceChange.ts'
 import {
   readSpecFiles,
   readLogSetting,
@@ -17,10 +10,10 @@ import {
   readPorts,
   readSetting,
   type SpecNames,
-} from '../../../../shared/services/serviceSettings.ts'
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { settingKinds } from '../../../../shared/services/settingKinds.ts'
-import { settings, singleFields } from '../../../../shared/services/settings.ts'
+} from '#shared/services/serviceSettings.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
+import { settingKinds } from '#shared/services/settingKinds.ts'
+import { settings, singleFields } from '#shared/services/settings.ts'
 import {
   withSettingTexts,
   type FileValues,

@@ -1,10 +1,10 @@
 // Peak memory and CPU usage per task over the last 24 hours, shown next to the service's resource limits.
 import { useQuery } from '@tanstack/react-query'
-import type { MetricsHistory } from '../../../../shared/model/metrics.ts'
-import { useClient } from '../../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../../api/clusterHooks.ts'
-import { metricsQuery } from '../../../api/queries.ts'
-import { formatAge, formatBytes, formatCores } from '../../../ui/format.ts'
+import type { MetricsHistory } from '#shared/model/metrics.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useConnectionId } from '#api/clusterHooks.ts'
+import { metricsQuery } from '#api/queries.ts'
+import { formatAge, formatBytes, formatCores } from '#ui/format.ts'
 
 /** For example, `peak 118 MiB in the last 24 h`. Undefined if there are no metrics. */
 export interface PeakUsage {

@@ -2,13 +2,9 @@
 // that the user has not edited are updated to match.
 import { useForm } from '@mantine/form'
 import { useEffect, useEffectEvent, useMemo, useState } from 'react'
-import { stableStringify, type Json } from '../../../../shared/util/json.ts'
-import {
-  type PairField,
-  type ServiceChange,
-  serviceChange,
-} from '../../../../shared/services/serviceChange.ts'
-import { readSetting, withSetting, type SpecNames } from '../../../../shared/services/serviceSettings.ts'
+import { stableStringify, type Json } from '#shared/util/json.ts'
+import { type PairField, type ServiceChange, serviceChange } from '#shared/services/serviceChange.ts'
+import { readSetting, withSetting, type SpecNames } from '#shared/services/serviceSettings.ts'
 import type { FieldChange } from './formPageContext.ts'
 import type { ServiceForm } from './formTypes.ts'
 import type { FormValues, PairValues } from './formValues.ts'

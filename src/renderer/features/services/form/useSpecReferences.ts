@@ -1,8 +1,8 @@
 // Looks up the networks, secrets and configs in the current cluster. A service spec refers to them by ID, so
 // both names and IDs are needed.
 import { useMemo } from 'react'
-import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
-import { useCluster } from '../../../api/clusterHooks.ts'
+import type { SpecNames } from '#shared/services/serviceSettings.ts'
+import { useCluster } from '#api/clusterHooks.ts'
 import { useSecretsAndConfigs } from '../../secrets/useSecretsAndConfigs.ts'
 
 /** The secret and config lists are empty while loading. */

@@ -1,14 +1,14 @@
 // Shows a fix and its commands, with a checkbox to apply the fix before the server joins the swarm.
 import { Checkbox, UnstyledButton } from '@mantine/core'
 import { useState } from 'react'
-import type { Repair } from '../../../../shared/model/setup/setup.ts'
-import { formatList } from '../../../ui/format.ts'
-import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
+import type { Repair } from '#shared/model/setup/setup.ts'
+import { formatList } from '#ui/format.ts'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 import { useSetup } from '../setupContext.ts'
 import { CommandDisclosure } from '../CommandDisclosure.tsx'
 import { isRepairSelected } from './groupCheckResults.ts'
 import classes from '../Setup.module.css'
-import typography from '../../../ui/typography.module.css'
+import typography from '#ui/typography.module.css'
 
 /** @param repairs the same fix for one or more servers */
 export function AutomaticFixRow({ repairs }: { readonly repairs: readonly [Repair, ...Repair[]] }) {

@@ -1,9 +1,9 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import { accessibilityFindings } from '../../../../testing/renderer/renderCluster.tsx'
-import { renderSetup, type RenderedSetup } from '../../../../testing/renderer/renderSetup.tsx'
+import { AppError } from '#shared/errors.ts'
+import { accessibilityFindings } from '#testing/renderer/renderCluster.tsx'
+import { renderSetup, type RenderedSetup } from '#testing/renderer/renderSetup.tsx'
 import {
   withPasswordRequired,
   checkedSetup,
@@ -15,7 +15,7 @@ import {
   operation,
   withFailedCheck,
   repair,
-} from '../../../../testing/renderer/setupFixtures.ts'
+} from '#testing/renderer/setupFixtures.ts'
 
 const heading = (name: string | RegExp) => screen.findByRole('heading', { level: 1, name })
 const block = (name: string) => within(screen.getByRole('listitem', { name }))

@@ -1,12 +1,12 @@
 // Shows a problem that the wizard cannot fix, with instructions for fixing it manually.
 // For a connectivity problem, the user can choose to continue anyway.
 import { Button } from '@mantine/core'
-import type { MachineFinding } from '../../../../shared/model/setup/setup.ts'
-import { Fixes } from '../../../ui/notice/Fixes.tsx'
-import { CopyButton } from '../../../ui/CopyButton.tsx'
-import { errorReport } from '../../../ui/notice/ErrorNotice.tsx'
-import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
-import typography from '../../../ui/typography.module.css'
+import type { MachineFinding } from '#shared/model/setup/setup.ts'
+import { Fixes } from '#ui/notice/Fixes.tsx'
+import { CopyButton } from '#ui/CopyButton.tsx'
+import { errorReport } from '#ui/notice/ErrorNotice.tsx'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
+import typography from '#ui/typography.module.css'
 import { useSetup } from '../setupContext.ts'
 import { CommandDisclosure } from '../CommandDisclosure.tsx'
 import { getIgnoredProblemKey } from './groupCheckResults.ts'

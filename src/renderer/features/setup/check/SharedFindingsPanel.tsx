@@ -1,5 +1,5 @@
 // Shows the fixes and problems that several servers have in common.
-import { formatList } from '../../../ui/format.ts'
+import { formatList } from '#ui/format.ts'
 import { useSetup } from '../setupContext.ts'
 import { AutomaticFixRow } from './AutomaticFixRow.tsx'
 import { ManualFixRow } from './ManualFixRow.tsx'

@@ -1,7 +1,7 @@
 // Previews the swarm as it will be after the setup: its name, managers and fault tolerance.
-import { Panel } from '../../../ui/page/Panel.tsx'
-import { QuorumDiagram } from '../../../ui/chart/QuorumDiagram.tsx'
-import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
+import { Panel } from '#ui/page/Panel.tsx'
+import { QuorumDiagram } from '#ui/chart/QuorumDiagram.tsx'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
 import { findFirstManager, managersOf, summarizeManagers } from '../serverRoles.ts'
 import { useSetup } from '../setupContext.ts'
 import { SwarmNameInput } from '../SwarmNameInput.tsx'

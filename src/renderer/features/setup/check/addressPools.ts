@@ -1,6 +1,6 @@
 // Parses and validates a swarm's address pools, and calculates their capacity.
-import { overlap, parseSubnet, type Subnet } from '../../../../shared/network/addresses.ts'
-import { formatCount } from '../../../ui/format.ts'
+import { overlap, parseSubnet, type Subnet } from '#shared/network/addresses.ts'
+import { formatCount } from '#ui/format.ts'
 
 export const defaultPool = '10.0.0.0/8'
 

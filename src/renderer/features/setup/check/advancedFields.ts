@@ -4,7 +4,7 @@ import {
   swarmOptions,
   defaultVerifyImage,
   type SetupChoices,
-} from '../../../../shared/model/setup/setup.ts'
+} from '#shared/model/setup/setup.ts'
 import { defaultPool, validatePools, splitPools } from './addressPools.ts'
 
 export interface AdvancedForm {

@@ -1,13 +1,13 @@
 // Determines which password, passphrase or code a server needs, and how to submit it.
 import { z } from 'zod'
-import type { AppErrorData } from '../../../../shared/errors.ts'
-import { SUDO_HOP, type SshAuth } from '../../../../shared/model/connection.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import { SUDO_HOP, type SshAuth } from '#shared/model/connection.ts'
 import {
   machineEndpoint,
   type Setup,
   type SetupChoices,
   type SetupMachine,
-} from '../../../../shared/model/setup/setup.ts'
+} from '#shared/model/setup/setup.ts'
 import { hopOf } from '../../connections/sshErrorDetails.ts'
 
 export interface SecretPrompt {

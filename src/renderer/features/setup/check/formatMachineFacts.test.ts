@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { facts } from '../../../../testing/renderer/setupFixtures.ts'
+import { facts } from '#testing/renderer/setupFixtures.ts'
 import { formatResources, formatOs } from './formatMachineFacts.ts'
 
 const os = (id: string, version: string, name = '') => facts({ os: { id, version, name, like: [] } })

@@ -1,5 +1,5 @@
-import type { MachineFacts } from '../../../../shared/model/setup/setup.ts'
-import { formatBytes, formatPlural } from '../../../ui/format.ts'
+import type { MachineFacts } from '#shared/model/setup/setup.ts'
+import { formatBytes, formatPlural } from '#ui/format.ts'
 
 const osNames: Readonly<Record<string, string>> = {
   debian: 'Debian',

@@ -5,7 +5,7 @@ import {
   type MachineCheck,
   type Repair,
   type Setup,
-} from '../../../../shared/model/setup/setup.ts'
+} from '#shared/model/setup/setup.ts'
 
 /** Whether the checkbox for a fix is selected. If the user has not changed it, the fix's default applies. */
 export const isRepairSelected = ({ choices }: Setup, { id, chosen }: Repair): boolean =>

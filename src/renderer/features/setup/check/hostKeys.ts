@@ -1,5 +1,5 @@
 // Collects the host keys that the user has not verified yet.
-import type { MachineFinding, Setup } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, Setup } from '#shared/model/setup/setup.ts'
 import { hostKeyOf, type HostKeyDetails } from '../../connections/sshErrorDetails.ts'
 import type { KeyToVerify } from '../../connections/HostKeyPrompt.tsx'
 

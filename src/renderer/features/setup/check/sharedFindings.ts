@@ -1,5 +1,5 @@
 // Finds the fixes and problems that several servers have in common, so that the wizard shows them once.
-import type { MachineFinding, Repair, Setup } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, Repair, Setup } from '#shared/model/setup/setup.ts'
 import { groupCheckResults } from './groupCheckResults.ts'
 
 export interface SharedGroup {

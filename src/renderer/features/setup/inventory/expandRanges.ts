@@ -1,5 +1,5 @@
 // Expands the ranges in an Ansible host pattern, such as `node[01:03]`, `db-[a:c]` or `node[1:9:2]`.
-import { MAX_SETUP_SERVERS, TOO_MANY_SERVERS } from '../../../../shared/model/setup/setupChoices.ts'
+import { MAX_SETUP_SERVERS, TOO_MANY_SERVERS } from '#shared/model/setup/setupChoices.ts'
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ'
 /** Does not match an IPv6 address in brackets, which has `::` or more than two colons. */

@@ -1,5 +1,5 @@
 // The hosts and groups of an Ansible inventory, and the precedence of their variables.
-import { MAX_SETUP_SERVERS, TOO_MANY_SERVERS } from '../../../../shared/model/setup/setupChoices.ts'
+import { MAX_SETUP_SERVERS, TOO_MANY_SERVERS } from '#shared/model/setup/setupChoices.ts'
 import { expandRanges } from './expandRanges.ts'
 
 export type Variables = ReadonlyMap<string, string>

@@ -1,5 +1,5 @@
 // Reads an Ansible inventory in INI format.
-import { shellWords } from '../../../../shared/text/shellWords.ts'
+import { shellWords } from '#shared/text/shellWords.ts'
 import { hasRange } from './expandRanges.ts'
 import type { InputProblem, Inventory } from './inventory.ts'
 

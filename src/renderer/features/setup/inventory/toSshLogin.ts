@@ -1,6 +1,6 @@
 // Converts a host's Ansible variables to the SSH login that Ansible would use.
-import { shellWords } from '../../../../shared/text/shellWords.ts'
-import { parseSshCommand, type ParsedAddress, type ParsedHop } from '../../../../shared/text/sshAddress.ts'
+import { shellWords } from '#shared/text/shellWords.ts'
+import { parseSshCommand, type ParsedAddress, type ParsedHop } from '#shared/text/sshAddress.ts'
 import type { Variables } from './inventory.ts'
 
 export interface ParsedHost extends ParsedAddress {

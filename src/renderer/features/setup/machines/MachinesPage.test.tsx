@@ -1,9 +1,9 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, expect, it } from 'vitest'
-import { accessibilityFindings } from '../../../../testing/renderer/renderCluster.tsx'
-import { renderSetup, type RenderedSetup } from '../../../../testing/renderer/renderSetup.tsx'
-import { checkedSetup, draft } from '../../../../testing/renderer/setupFixtures.ts'
+import { accessibilityFindings } from '#testing/renderer/renderCluster.tsx'
+import { renderSetup, type RenderedSetup } from '#testing/renderer/renderSetup.tsx'
+import { checkedSetup, draft } from '#testing/renderer/setupFixtures.ts'
 
 beforeEach(() => localStorage.clear())
 

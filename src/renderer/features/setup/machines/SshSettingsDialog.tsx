@@ -1,9 +1,9 @@
 // A dialog that gives one server its own SSH settings, or resets it to the settings that all servers share.
 import { Button, Modal } from '@mantine/core'
-import type { ConnectionDraft } from '../../../../shared/model/connection.ts'
-import { machineEndpoint, type SetupMachine } from '../../../../shared/model/setup/setup.ts'
-import { errorData } from '../../../api/keepStreamOpen.ts'
-import { DialogForm } from '../../../ui/form/DialogForm.tsx'
+import type { ConnectionDraft } from '#shared/model/connection.ts'
+import { machineEndpoint, type SetupMachine } from '#shared/model/setup/setup.ts'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { DialogForm } from '#ui/form/DialogForm.tsx'
 import { EndpointFields } from '../../connections/EndpointFields.tsx'
 import { toConnectionForm, validateConnectionForm } from '../../connections/connectionForm.ts'
 import { useSecretStorageNote } from '../../connections/secretStorageNote.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { SetupChoices } from '../../../../shared/model/setup/setup.ts'
-import { checkedSetup, withChoices, draft } from '../../../../testing/renderer/setupFixtures.ts'
+import type { SetupChoices } from '#shared/model/setup/setup.ts'
+import { checkedSetup, withChoices, draft } from '#testing/renderer/setupFixtures.ts'
 import { parseHosts } from '../parseHosts.ts'
 import {
   addHosts,

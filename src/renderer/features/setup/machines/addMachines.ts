@@ -4,10 +4,10 @@ import {
   type DiscoveredEndpoint,
   type SshAuth,
   type SshEndpoint,
-} from '../../../../shared/model/connection.ts'
-import type { SetupChoices, SetupMachine, SharedLogin } from '../../../../shared/model/setup/setup.ts'
-import { routeForEndpoint } from '../../../../shared/model/setup/setupChoices.ts'
-import type { ParsedHop } from '../../../../shared/text/sshAddress.ts'
+} from '#shared/model/connection.ts'
+import type { SetupChoices, SetupMachine, SharedLogin } from '#shared/model/setup/setup.ts'
+import { routeForEndpoint } from '#shared/model/setup/setupChoices.ts'
+import type { ParsedHop } from '#shared/text/sshAddress.ts'
 import { machineHost, machineKey } from '../machineNames.ts'
 import type { ParsedHost } from '../parseHosts.ts'
 

@@ -1,7 +1,7 @@
 // The setup log. It scrolls to new output automatically unless the user has scrolled up.
 import { useEffect, useRef } from 'react'
-import type { Operation } from '../../../../shared/state/operation.ts'
-import { Panel } from '../../../ui/page/Panel.tsx'
+import type { Operation } from '#shared/state/operation.ts'
+import { Panel } from '#ui/page/Panel.tsx'
 import { withoutShownError } from '../../operations/repeatedErrors.ts'
 import classes from '../Setup.module.css'
 

@@ -1,7 +1,7 @@
 // Lists the steps of a swarm setup with their status and progress messages.
-import type { OperationStep } from '../../../../shared/state/operation.ts'
-import { StatusGlyph } from '../../../ui/status/StatusGlyph.tsx'
-import type { LabeledStatus } from '../../../ui/status/status.ts'
+import type { OperationStep } from '#shared/state/operation.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
+import type { LabeledStatus } from '#ui/status/status.ts'
 import classes from '../Setup.module.css'
 
 const states: Readonly<Record<OperationStep['state'], LabeledStatus>> = {

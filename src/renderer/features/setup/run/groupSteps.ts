@@ -1,6 +1,6 @@
 // Groups the steps of a running setup by server.
-import type { Operation, OperationStep } from '../../../../shared/state/operation.ts'
-import { getStepMachine } from '../../../../shared/state/legacyText.ts'
+import type { Operation, OperationStep } from '#shared/state/operation.ts'
+import { getStepMachine } from '#shared/state/legacyText.ts'
 import { withoutShownReasons } from '../../operations/repeatedErrors.ts'
 
 export interface GroupedSteps {

@@ -1,8 +1,8 @@
 // Lets a new project get its domains with its first deploy.
 import { useDebouncedValue } from '@mantine/hooks'
-import { isDatabaseImage } from '../../../../shared/databases/databasePorts.ts'
-import type { StackCheck } from '../../../../shared/model/swarm/stack.ts'
-import { Panel } from '../../../ui/page/Panel.tsx'
+import { isDatabaseImage } from '#shared/databases/databasePorts.ts'
+import type { StackCheck } from '#shared/model/swarm/stack.ts'
+import { Panel } from '#ui/page/Panel.tsx'
 import { toDomainOptions, TYPING_DELAY_MS, type DomainValues } from '../../stackDrafts/domainValues.ts'
 import { DomainFields } from './DomainFields.tsx'
 

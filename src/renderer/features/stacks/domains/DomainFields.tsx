@@ -1,8 +1,8 @@
 // The fields that give a project's services their addresses.
 import { Button, Divider, Group, NumberInput, Select, Stack, TextInput } from '@mantine/core'
-import { isTraefik, readProxySettings } from '../../../../shared/network/proxyService.ts'
-import { useCluster } from '../../../api/clusterHooks.ts'
-import type { FieldErrors } from '../../../ui/form/validation.ts'
+import { isTraefik, readProxySettings } from '#shared/network/proxyService.ts'
+import { useCluster } from '#api/clusterHooks.ts'
+import type { FieldErrors } from '#ui/form/validation.ts'
 import { AddressFields } from '../../addresses/AddressFields.tsx'
 import { splitDomains } from '../../addresses/addressValues.ts'
 import { DnsStatus } from '../../apps/new/DomainPanel.tsx'

@@ -1,9 +1,9 @@
 // The fields for the commands that run before each release of a project's services.
 import { Stack, TextInput } from '@mantine/core'
-import { findBeforeService, toBeforeChoice } from '../../../../shared/compose/beforeCommands.ts'
-import type { AdaptChoices } from '../../../../shared/model/swarm/stack.ts'
-import { monoText } from '../../../ui/form/inputProps.ts'
-import { Panel } from '../../../ui/page/Panel.tsx'
+import { findBeforeService, toBeforeChoice } from '#shared/compose/beforeCommands.ts'
+import type { AdaptChoices } from '#shared/model/swarm/stack.ts'
+import { monoText } from '#ui/form/inputProps.ts'
+import { Panel } from '#ui/page/Panel.tsx'
 import type { Translation } from '../../stackDrafts/stackDraft.ts'
 
 interface BeforePanelProps {

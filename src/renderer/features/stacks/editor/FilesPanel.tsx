@@ -1,19 +1,14 @@
 // Lists a stack's files. The Compose files come first, in the order in which they are merged.
 import { ActionIcon, Button, FileButton, Menu, TextInput } from '@mantine/core'
 import { IconDots, IconFilePlus, IconUpload } from '@tabler/icons-react'
-import type {
-  ComposeProblem,
-  StackCheck,
-  StackFile,
-  StackSource,
-} from '../../../../shared/model/swarm/stack.ts'
-import { DialogForm } from '../../../ui/form/DialogForm.tsx'
-import { plainText } from '../../../ui/form/inputProps.ts'
-import { useFormState } from '../../../ui/form/useFormState.ts'
-import type { Validated } from '../../../ui/form/validation.ts'
-import { openDialog, type DialogControl } from '../../../ui/dialog/openDialog.tsx'
-import { StatusGlyph } from '../../../ui/status/StatusGlyph.tsx'
-import { notifyError } from '../../../ui/notice/notifyError.ts'
+import type { ComposeProblem, StackCheck, StackFile, StackSource } from '#shared/model/swarm/stack.ts'
+import { DialogForm } from '#ui/form/DialogForm.tsx'
+import { plainText } from '#ui/form/inputProps.ts'
+import { useFormState } from '#ui/form/useFormState.ts'
+import type { Validated } from '#ui/form/validation.ts'
+import { openDialog, type DialogControl } from '#ui/dialog/openDialog.tsx'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
+import { notifyError } from '#ui/notice/notifyError.ts'
 import { readFiles } from './readFiles.ts'
 import {
   isYaml,

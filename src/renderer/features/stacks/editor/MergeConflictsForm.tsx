@@ -1,8 +1,8 @@
 // Lets the user choose between an edit that was made in Swarmdeck and a conflicting change from Git or a template.
 import { Button, Radio, SimpleGrid } from '@mantine/core'
 import { useState } from 'react'
-import type { MergeConflict } from '../../../../shared/model/swarm/stack.ts'
-import { Panel } from '../../../ui/page/Panel.tsx'
+import type { MergeConflict } from '#shared/model/swarm/stack.ts'
+import { Panel } from '#ui/page/Panel.tsx'
 import classes from './Editor.module.css'
 
 export type ConflictChoices = Readonly<Record<string, 'ours' | 'theirs'>>

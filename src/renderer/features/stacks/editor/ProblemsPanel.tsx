@@ -1,8 +1,8 @@
 // Lists errors, warnings and notes for a stack's files. Clicking one jumps to its location.
-import { getFindingTone } from '../../../../shared/compose/planSummary.ts'
-import type { ComposeLocation, ComposeProblem } from '../../../../shared/model/swarm/stack.ts'
-import { StatusGlyph } from '../../../ui/status/StatusGlyph.tsx'
-import typography from '../../../ui/typography.module.css'
+import { getFindingTone } from '#shared/compose/planSummary.ts'
+import type { ComposeLocation, ComposeProblem } from '#shared/model/swarm/stack.ts'
+import { StatusGlyph } from '#ui/status/StatusGlyph.tsx'
+import typography from '#ui/typography.module.css'
 import { formatProblemCounts } from './problemOrder.ts'
 import classes from './Editor.module.css'
 

@@ -1,10 +1,10 @@
 // Lists the services of a Compose project in the terms of its own files.
-import { describeContext, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { StackCheck, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { joinNames } from '../../../../shared/text/strings.ts'
-import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
-import { Panel } from '../../../ui/page/Panel.tsx'
-import { SimpleTable } from '../../../ui/table/SimpleTable.tsx'
+import { describeContext, readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { StackCheck, StackSource } from '#shared/model/swarm/stack.ts'
+import { joinNames } from '#shared/text/strings.ts'
+import { LoadingRows } from '#ui/page/LoadingRows.tsx'
+import { Panel } from '#ui/page/Panel.tsx'
+import { SimpleTable } from '#ui/table/SimpleTable.tsx'
 
 interface ServicesPanelProps {
   readonly source: StackSource

@@ -1,6 +1,6 @@
 import { Button } from '@mantine/core'
-import { formatPlural } from '../../../ui/format.ts'
-import { AttentionNotice } from '../../../ui/notice/AttentionNotice.tsx'
+import { formatPlural } from '#ui/format.ts'
+import { AttentionNotice } from '#ui/notice/AttentionNotice.tsx'
 import type { StackDraft } from '../../stackDrafts/stackDraft.ts'
 import classes from './Editor.module.css'
 

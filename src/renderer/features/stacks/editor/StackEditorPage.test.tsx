@@ -4,15 +4,11 @@ import userEvent from '@testing-library/user-event'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { Route, Routes, useNavigate } from 'react-router'
 import { useEffect, useEffectEvent } from 'react'
-import { AppError } from '../../../../shared/errors.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  type FakeHandlers,
-} from '../../../../testing/renderer/renderCluster.tsx'
-import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
-import { check, plan, problem, revision, source } from '../../../../testing/stacks/stackFixtures.ts'
-import { fakeDrafts } from '../../../../testing/renderer/fakeDrafts.ts'
+import { AppError } from '#shared/errors.ts'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
+import { operation } from '#testing/renderer/clusterFixtures.ts'
+import { check, plan, problem, revision, source } from '#testing/stacks/stackFixtures.ts'
+import { fakeDrafts } from '#testing/renderer/fakeDrafts.ts'
 import { DeployPage } from '../../deploy/DeployPage.tsx'
 import { stackDraftKey } from '../../stackDrafts/stackDraft.ts'
 import { StackEditorPage } from './StackEditorPage.tsx'

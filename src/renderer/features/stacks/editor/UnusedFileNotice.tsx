@@ -2,7 +2,7 @@
 // Compose files, or if another file refers to it.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import { isYaml, withMerged } from '../../codeEditor/sourceEdits.ts'
 import classes from './Editor.module.css'
 

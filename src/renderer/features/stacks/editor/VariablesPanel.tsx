@@ -3,12 +3,12 @@
 import { ActionIcon, Box, Checkbox } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
-import { KEEP_ENV_CHOICE } from '../../../../shared/compose/projectRecord.ts'
+import { KEEP_ENV_CHOICE } from '#shared/compose/projectRecord.ts'
 import type { StackDraft } from '../../stackDrafts/stackDraft.ts'
-import type { StackCheck, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { StackCheck, StackSource } from '#shared/model/swarm/stack.ts'
 import { withoutVariable, withProfile, withVariable } from '../../codeEditor/sourceEdits.ts'
 import classes from './Editor.module.css'
-import { ValueInput } from '../../../ui/form/ValueInput.tsx'
+import { ValueInput } from '#ui/form/ValueInput.tsx'
 
 export interface VariablesPanelProps {
   readonly source: StackSource

@@ -1,6 +1,6 @@
 // Sorts the validation problems in a stack's files. The problem list is sorted by severity, while F8 visits
 // problems in file order.
-import type { ComposeLocation, ComposeProblem, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { ComposeLocation, ComposeProblem, StackSource } from '#shared/model/swarm/stack.ts'
 
 const severityOrder = { error: 0, warning: 1, note: 2 } as const
 

@@ -1,9 +1,9 @@
 // Reads the files that the user selects or drops.
-import { COMPOSE_NAMES, findDefaultFiles } from '../../../../shared/compose/defaultFiles.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
-import { isFileManagerFile } from '../../../../shared/text/fileManagerFiles.ts'
-import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
+import { COMPOSE_NAMES, findDefaultFiles } from '#shared/compose/defaultFiles.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StackFile } from '#shared/model/swarm/stack.ts'
+import { isFileManagerFile } from '#shared/text/fileManagerFiles.ts'
+import { decodeUtf16Yaml } from '#shared/text/utf16.ts'
 import { isYaml } from '../../codeEditor/sourceEdits.ts'
 
 /** The main process enforces the same limit. */

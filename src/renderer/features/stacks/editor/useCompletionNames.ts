@@ -1,13 +1,13 @@
 // Collects the names that the editor's autocomplete suggests, from the stack's files and from the cluster.
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import type { StackCheck } from '../../../../shared/model/swarm/stack.ts'
-import { useClient } from '../../../api/ApiProvider.tsx'
-import { useClusterSelect, useConnectionId } from '../../../api/clusterHooks.ts'
-import { objectNamesQuery, volumeNamesQuery } from '../../../api/queries.ts'
+import type { StackCheck } from '#shared/model/swarm/stack.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { useClusterSelect, useConnectionId } from '#api/clusterHooks.ts'
+import { objectNamesQuery, volumeNamesQuery } from '#api/queries.ts'
 import { shareProfilesQuery } from '../../storage/shareQueries.ts'
 import type { CompletionNames } from '../../codeEditor/composeLanguageSupport.ts'
-import { useStacksBlock } from '../../../api/useStackScope.ts'
+import { useStacksBlock } from '#api/useStackScope.ts'
 
 export function useCompletionNames(check: StackCheck | null): CompletionNames {
   const connectionId = useConnectionId()

@@ -1,9 +1,9 @@
 // Validates the files as the user types. Requests are debounced, and stale responses are ignored.
 import { useEffect, useState } from 'react'
-import type { AppErrorData } from '../../../../shared/errors.ts'
-import type { StackCheck, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { useClient } from '../../../api/ApiProvider.tsx'
-import { errorData } from '../../../api/keepStreamOpen.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import type { StackCheck, StackSource } from '#shared/model/swarm/stack.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
 
 export interface UseStackCheck {
   /** The most recent result. It matches the current files only if `isCurrent` is true. */

@@ -1,8 +1,8 @@
 // Translates the draft on request, and again whenever a choice, a variable or the list of files changes.
 import { useEffect, useEffectEvent, useState } from 'react'
-import type { AppErrorData } from '../../../../shared/errors.ts'
-import { useClient } from '../../../api/ApiProvider.tsx'
-import { errorData } from '../../../api/keepStreamOpen.ts'
+import type { AppErrorData } from '#shared/errors.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
 import type { StackDraft } from '../../stackDrafts/stackDraft.ts'
 import { isTranslationStale, translateDraft } from '../../stackDrafts/translateDraft.ts'
 

@@ -1,11 +1,11 @@
 // Compares the changes that two deploys made. The table has a column for each deploy and a row for each
 // resource that either deploy changed.
-import { withoutBuildFields } from '../../../../shared/compose/builtImages.ts'
-import type { PlanItem, StackPlan, StackRevision } from '../../../../shared/model/swarm/stack.ts'
-import { RelativeTime } from '../../../ui/RelativeTime.tsx'
-import { SimpleTable, type SimpleColumn } from '../../../ui/table/SimpleTable.tsx'
-import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
-import typography from '../../../ui/typography.module.css'
+import { withoutBuildFields } from '#shared/compose/builtImages.ts'
+import type { PlanItem, StackPlan, StackRevision } from '#shared/model/swarm/stack.ts'
+import { RelativeTime } from '#ui/RelativeTime.tsx'
+import { SimpleTable, type SimpleColumn } from '#ui/table/SimpleTable.tsx'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
+import typography from '#ui/typography.module.css'
 import { itemKey } from '../plan/PlanItems.tsx'
 import { changedFields, kindHeadings, nameInFile, getVerbLabel } from '../plan/planLabels.ts'
 import { PlanChangeIcon } from '../plan/PlanChangeIcon.tsx'

@@ -2,8 +2,8 @@
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
-import { item, plan, revision, source } from '../../../../testing/stacks/stackFixtures.ts'
+import { accessibilityFindings, renderCluster } from '#testing/renderer/renderCluster.tsx'
+import { item, plan, revision, source } from '#testing/stacks/stackFixtures.ts'
 import { pairFiles } from './CompareRevisions.tsx'
 import { StackHistory } from './StackHistory.tsx'
 

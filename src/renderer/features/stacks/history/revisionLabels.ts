@@ -1,5 +1,5 @@
-import type { StackRevision } from '../../../../shared/model/swarm/stack.ts'
-import type { LabeledStatus } from '../../../ui/status/status.ts'
+import type { StackRevision } from '#shared/model/swarm/stack.ts'
+import type { LabeledStatus } from '#ui/status/status.ts'
 
 const outcomes: Readonly<Record<StackRevision['outcome'], LabeledStatus>> = {
   running: { status: 'busy', word: 'In progress' },

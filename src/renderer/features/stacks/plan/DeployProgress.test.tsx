@@ -1,8 +1,8 @@
 import { screen, waitFor } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
-import { renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
-import { revision, source } from '../../../../testing/stacks/stackFixtures.ts'
+import { operation } from '#testing/renderer/clusterFixtures.ts'
+import { renderCluster } from '#testing/renderer/renderCluster.tsx'
+import { revision, source } from '#testing/stacks/stackFixtures.ts'
 import { DeployProgress } from './DeployProgress.tsx'
 
 const noop = (): void => {}

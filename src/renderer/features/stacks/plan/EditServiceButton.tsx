@@ -1,10 +1,10 @@
 // A button that applies a finding's edit to the stack files. The deploy plan then refreshes.
 import { Button } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
-import type { ServiceEdit } from '../../../../shared/model/swarm/serviceEdit.ts'
-import { useClient } from '../../../api/ApiProvider.tsx'
-import { errorData } from '../../../api/keepStreamOpen.ts'
-import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
+import type { ServiceEdit } from '#shared/model/swarm/serviceEdit.ts'
+import { useClient } from '#api/ApiProvider.tsx'
+import { errorData } from '#api/keepStreamOpen.ts'
+import { ErrorNotice } from '#ui/notice/ErrorNotice.tsx'
 import type { EditableFiles } from './RenameInFileButton.tsx'
 
 interface EditServiceButtonProps {

@@ -1,5 +1,5 @@
 import { Button, Group } from '@mantine/core'
-import type { FileChoices, PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import type { FileChoices, PlanFinding } from '#shared/model/swarm/stack.ts'
 
 type Props = NonNullable<PlanFinding['conflicts']> & { readonly onChoose: (choices: FileChoices) => void }
 

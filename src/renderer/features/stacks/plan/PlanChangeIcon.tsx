@@ -1,6 +1,6 @@
 // An icon that shows whether a deploy will create, update, replace, remove or keep a resource.
 import { IconArrowsExchange, IconEqual, IconMinus, IconPencil, IconPlus } from '@tabler/icons-react'
-import type { PlanItem } from '../../../../shared/model/swarm/stack.ts'
+import type { PlanItem } from '#shared/model/swarm/stack.ts'
 import { getVerbLabel } from './planLabels.ts'
 import classes from './Plan.module.css'
 

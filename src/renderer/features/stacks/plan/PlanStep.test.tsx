@@ -3,16 +3,12 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useMemo, useState } from 'react'
 import { describe, expect, it, vi } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
-import type { StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { connection } from '../../../../testing/renderer/apiFixtures.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  type FakeHandlers,
-} from '../../../../testing/renderer/renderCluster.tsx'
-import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
-import { field, item, plan, problem, source } from '../../../../testing/stacks/stackFixtures.ts'
+import { AppError } from '#shared/errors.ts'
+import type { StackPlan, StackSource } from '#shared/model/swarm/stack.ts'
+import { connection } from '#testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
+import { operation } from '#testing/renderer/clusterFixtures.ts'
+import { field, item, plan, problem, source } from '#testing/stacks/stackFixtures.ts'
 import { PlanStep } from './PlanStep.tsx'
 
 const defaultInput = { source: source() }

@@ -1,6 +1,6 @@
 // Shows one line for each storage node that the deploy adds to the files.
-import type { StackPlan, StorageChoices } from '../../../../shared/model/swarm/stack.ts'
-import { Panel } from '../../../ui/page/Panel.tsx'
+import type { StackPlan, StorageChoices } from '#shared/model/swarm/stack.ts'
+import { Panel } from '#ui/page/Panel.tsx'
 import { PlannedNodeSelect } from '../../storage/StorageNodeSelect.tsx'
 import { nameInFile } from './planLabels.ts'
 import classes from './Plan.module.css'

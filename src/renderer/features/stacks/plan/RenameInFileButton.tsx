@@ -2,8 +2,8 @@
 // must create the new value under a new name.
 import { Button } from '@mantine/core'
 import { useMemo } from 'react'
-import { renameSecretOrConfig } from '../../../../shared/compose/renameSecretOrConfig.ts'
-import type { NewObjectName, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { renameSecretOrConfig } from '#shared/compose/renameSecretOrConfig.ts'
+import type { NewObjectName, StackSource } from '#shared/model/swarm/stack.ts'
 
 export interface EditableFiles {
   readonly source: StackSource

@@ -1,10 +1,10 @@
 // Compares a volume as defined in the stack files with the actual volume on each node. Nodes with the same result
 // share a row.
-import type { PlanVolume } from '../../../../shared/model/swarm/stack.ts'
-import { SimpleTable } from '../../../ui/table/SimpleTable.tsx'
-import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
-import type { LabeledStatus } from '../../../ui/status/status.ts'
-import typography from '../../../ui/typography.module.css'
+import type { PlanVolume } from '#shared/model/swarm/stack.ts'
+import { SimpleTable } from '#ui/table/SimpleTable.tsx'
+import { StatusLabel } from '#ui/status/StatusLabel.tsx'
+import type { LabeledStatus } from '#ui/status/status.ts'
+import typography from '#ui/typography.module.css'
 import { diffWords } from './wordDiff.ts'
 import classes from './Plan.module.css'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { field, item } from '../../../../testing/stacks/stackFixtures.ts'
+import { field, item } from '#testing/stacks/stackFixtures.ts'
 import { diffWords } from './wordDiff.ts'
 import { describeItem } from './planLabels.ts'
 

@@ -1,9 +1,9 @@
 // Labels for the items of a plan.
-import { assertNever } from '../../../../shared/errors.ts'
-import type { PlanField, PlanItem } from '../../../../shared/model/swarm/stack.ts'
-import { describeFields } from '../../../../shared/services/describeFields.ts'
-import { formatPlural } from '../../../ui/format.ts'
-import type { Status } from '../../../ui/status/status.ts'
+import { assertNever } from '#shared/errors.ts'
+import type { PlanField, PlanItem } from '#shared/model/swarm/stack.ts'
+import { describeFields } from '#shared/services/describeFields.ts'
+import { formatPlural } from '#ui/format.ts'
+import type { Status } from '#ui/status/status.ts'
 
 export interface VerbLabel {
   readonly word: string

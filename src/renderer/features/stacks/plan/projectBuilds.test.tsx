@@ -2,13 +2,9 @@
 import { act, fireEvent, screen, waitFor } from '@testing-library/react'
 import { StrictMode } from 'react'
 import { expect, it } from 'vitest'
-import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
-import {
-  accessibilityFindings,
-  renderCluster,
-  type FakeHandlers,
-} from '../../../../testing/renderer/renderCluster.tsx'
-import { plan, source } from '../../../../testing/stacks/stackFixtures.ts'
+import { operation } from '#testing/renderer/clusterFixtures.ts'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '#testing/renderer/renderCluster.tsx'
+import { plan, source } from '#testing/stacks/stackFixtures.ts'
 import { DeployProgress } from './DeployProgress.tsx'
 import { PlanStep } from './PlanStep.tsx'
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { TemplateEntry } from '../../../../shared/model/apps/template.ts'
-import { node, service } from '../../../../testing/renderer/apiFixtures.ts'
+import type { TemplateEntry } from '#shared/model/apps/template.ts'
+import { node, service } from '#testing/renderer/apiFixtures.ts'
 import { findDataNodes } from '../../storage/findDataNodes.ts'
 import { validateTemplateForm, createDefaultForm } from './templateForm.ts'
 

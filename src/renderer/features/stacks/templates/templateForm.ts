@@ -1,14 +1,14 @@
 // Validates the template form and provides its defaults.
 // The defaults include an unused name, free ports and random passwords. The default node has the most free disk
 // space.
-import { defaultDomain } from '../../../../shared/apps/newAppDefaults.ts'
-import { domainName } from '../../../../shared/model/apps/proxy.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { stackName } from '../../../../shared/model/swarm/stack.ts'
-import { checkMinLength, type TemplateEntry } from '../../../../shared/model/apps/template.ts'
+import { defaultDomain } from '#shared/apps/newAppDefaults.ts'
+import { domainName } from '#shared/model/apps/proxy.ts'
+import type { SwarmNode } from '#shared/model/swarm/node.ts'
+import type { Service } from '#shared/model/swarm/service.ts'
+import { stackName } from '#shared/model/swarm/stack.ts'
+import { checkMinLength, type TemplateEntry } from '#shared/model/apps/template.ts'
 import { findDataNodes } from '../../storage/findDataNodes.ts'
-import { randomText } from '../../../../shared/util/randomText.ts'
+import { randomText } from '#shared/util/randomText.ts'
 
 /** Returns a key for the template that is unique across all catalogs. */
 export const templateKey = ({ catalogue, id }: Pick<TemplateEntry, 'catalogue' | 'id'>): string =>

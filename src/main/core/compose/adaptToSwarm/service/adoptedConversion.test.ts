@@ -1,8 +1,8 @@
 // A project from a clone takes over the stack that a conversion made on the server.
 import { expect, it } from 'vitest'
-import type { RunningProject } from '../../../../../shared/model/swarm/runningProject.ts'
-import type { StackSource } from '../../../../../shared/model/swarm/stack.ts'
-import { sourceOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import type { RunningProject } from '#shared/model/swarm/runningProject.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
 import { loadStack } from '../../loadStack.ts'
 import { adaptStack } from '../adaptStack.ts'
 

@@ -1,5 +1,5 @@
 // If a project takes over a converted stack, keeps what the conversion added for the stack's neighbors.
-import { plainOf, valueOf } from '../../../../../shared/yaml/yamlNodes.ts'
+import { plainOf, valueOf } from '#shared/yaml/yamlNodes.ts'
 import { findPin } from '../deployedProject.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import { setAssignment, toAssignments } from './assignments.ts'

@@ -1,6 +1,6 @@
 // Keeps the data that a converted database, such as Redis, has in an anonymous volume.
 import { isMap } from 'yaml'
-import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
+import { isDatabaseImage } from '#shared/databases/databasePorts.ts'
 import {
   ensureMap,
   list,
@@ -11,7 +11,7 @@ import {
   setKey,
   textIn,
   textOf,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 import { splitMount } from '../../resolve/shortSyntax.ts'
 import { nameFromPath, uniqueName } from '../generatedNames.ts'
 import type { RuleContext } from '../ruleContext.ts'

@@ -1,7 +1,7 @@
 // Reads and writes sections such as `environment` and `labels`, which are a mapping or a list of `NAME=value`.
 import type { YAMLMap } from 'yaml'
-import { recordOf } from '../../../../../shared/util/json.ts'
-import { ensureMap, quoted, seqIn, setKey, textOf } from '../../../../../shared/yaml/yamlNodes.ts'
+import { recordOf } from '#shared/util/json.ts'
+import { ensureMap, quoted, seqIn, setKey, textOf } from '#shared/yaml/yamlNodes.ts'
 
 /** The value is null if only the name is given. */
 export function toAssignments(section: unknown): (readonly [name: string, value: string | null])[] {

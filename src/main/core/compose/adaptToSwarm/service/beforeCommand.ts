@@ -2,12 +2,12 @@
 // the translated service, so that both get the same image, variables and storage.
 import { isDeepStrictEqual } from 'node:util'
 import { isMap } from 'yaml'
-import { beforeChoiceId, readBeforeCommands } from '../../../../../shared/compose/beforeCommands.ts'
-import { BEFORE_LABEL } from '../../../../../shared/model/swarm/service.ts'
-import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
-import { FILES_LABEL_PREFIX } from '../../../../../shared/compose/folderVolumes.ts'
-import { AFTER_LABEL, formatStartOrder } from '../../../../../shared/compose/startOrder.ts'
-import { shellWords } from '../../../../../shared/text/shellWords.ts'
+import { beforeChoiceId, readBeforeCommands } from '#shared/compose/beforeCommands.ts'
+import { BEFORE_LABEL } from '#shared/model/swarm/service.ts'
+import { isDatabaseImage } from '#shared/databases/databasePorts.ts'
+import { FILES_LABEL_PREFIX } from '#shared/compose/folderVolumes.ts'
+import { AFTER_LABEL, formatStartOrder } from '#shared/compose/startOrder.ts'
+import { shellWords } from '#shared/text/shellWords.ts'
 import {
   ensureMap,
   hasKey,
@@ -19,8 +19,8 @@ import {
   setKey,
   textsOf,
   valueOf,
-} from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
+} from '#shared/yaml/yamlNodes.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { uniqueName } from '../generatedNames.ts'
 import { createRuleContext, dropPath, imageOf, type RuleContext } from '../ruleContext.ts'
 import { setAssignment, toAssignments } from './assignments.ts'

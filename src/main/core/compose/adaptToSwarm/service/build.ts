@@ -1,10 +1,6 @@
 // Replaces `build` with an image, because Swarm cannot build. A project's builds move to its record.
 import { isMap, isSeq } from 'yaml'
-import {
-  describeContext,
-  UNBUILT_IMAGE,
-  type ProjectBuild,
-} from '../../../../../shared/compose/projectRecord.ts'
+import { describeContext, UNBUILT_IMAGE, type ProjectBuild } from '#shared/compose/projectRecord.ts'
 import {
   dropKey,
   hasKey,
@@ -18,7 +14,7 @@ import {
   textsOf,
   valueOf,
   type PlainValue,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 import { expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
 import { readBuildSecrets } from './buildSecrets.ts'
 import { readStages } from './builtImage.ts'

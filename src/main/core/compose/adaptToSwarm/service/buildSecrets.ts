@@ -1,7 +1,7 @@
 // Moves the secrets of builds to the project's record, which names their files and variables but has no values.
-import type { ProjectBuild } from '../../../../../shared/compose/projectRecord.ts'
-import { getPath, listOf, textOf } from '../../../../../shared/util/json.ts'
-import { dropKey, mapIn, plainOf, textIn } from '../../../../../shared/yaml/yamlNodes.ts'
+import type { ProjectBuild } from '#shared/compose/projectRecord.ts'
+import { getPath, listOf, textOf } from '#shared/util/json.ts'
+import { dropKey, mapIn, plainOf, textIn } from '#shared/yaml/yamlNodes.ts'
 import type { AdaptContext, RuleContext } from '../ruleContext.ts'
 
 const sourceOf = (use: unknown): string => textOf(getPath(use, 'source') ?? use)

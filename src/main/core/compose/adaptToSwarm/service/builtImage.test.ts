@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { sourceOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import { sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
 import { loadStack } from '../../loadStack.ts'
 import { adaptStack } from '../adaptStack.ts'
 

@@ -1,8 +1,8 @@
 // Tells what a service's built image contains, from its Dockerfile and ignore file.
 import { posix } from 'node:path'
-import { BASE_IMAGE_LABEL } from '../../../../../shared/databases/baseImage.ts'
-import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
-import { ensureMap, seqIn } from '../../../../../shared/yaml/yamlNodes.ts'
+import { BASE_IMAGE_LABEL } from '#shared/databases/baseImage.ts'
+import { isDatabaseImage } from '#shared/databases/databasePorts.ts'
+import { ensureMap, seqIn } from '#shared/yaml/yamlNodes.ts'
 import { readDockerignore } from '../../dockerignore.ts'
 import { listDockerfileNames, readDockerfileStages, type DockerfileStages } from '../../dockerfileStages.ts'
 import { readReferencedFile, toProjectPath } from '../referencedFiles.ts'

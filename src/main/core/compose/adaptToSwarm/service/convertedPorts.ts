@@ -1,7 +1,7 @@
 // Finds the ports that a conversion kept in host mode or behind the relay, for a project that takes it over.
 import { isMap } from 'yaml'
-import { isWildcardAddress, readRelayedPorts } from '../../../../../shared/network/portRelay.ts'
-import { mapIn, plainOf, seqIn, textIn } from '../../../../../shared/yaml/yamlNodes.ts'
+import { isWildcardAddress, readRelayedPorts } from '#shared/network/portRelay.ts'
+import { mapIn, plainOf, seqIn, textIn } from '#shared/yaml/yamlNodes.ts'
 import type { ComposePort } from '../../composeFile.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import { convertedDefinitionsOf } from './runningProject.ts'

@@ -1,7 +1,7 @@
 // Tests what a conversion adds to the files, and that `up --adopt` keeps it.
 import { expect, it } from 'vitest'
-import type { StackSource } from '../../../../../shared/model/swarm/stack.ts'
-import { adapt, dataOf, sourceOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { adapt, dataOf, sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
 import { loadStack } from '../../loadStack.ts'
 import { adaptStack } from '../adaptStack.ts'
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { readProjectRecord } from '../../../../../shared/compose/projectRecord.ts'
-import type { AdaptChoices, StackSource } from '../../../../../shared/model/swarm/stack.ts'
-import { sourceOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { AdaptChoices, StackSource } from '#shared/model/swarm/stack.ts'
+import { sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
 import { loadStack } from '../../loadStack.ts'
 import { adaptStack } from '../adaptStack.ts'
 

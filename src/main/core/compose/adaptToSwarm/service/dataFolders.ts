@@ -1,8 +1,8 @@
 // Gives the folders for data below a left-out mount their own volumes, as if the project had mounted them.
 import { posix } from 'node:path'
-import { DATA_FOLDERS_CHOICE, findDataFolder } from '../../../../../shared/storage/dataFolders.ts'
-import { quoted, seqIn } from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
+import { DATA_FOLDERS_CHOICE, findDataFolder } from '#shared/storage/dataFolders.ts'
+import { quoted, seqIn } from '#shared/yaml/yamlNodes.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { isAtOrBelow, isPlaceholder, pathInFolder } from '../../mountedFiles.ts'
 import { expandVariables, findChoice, type AdaptContext, type RuleContext } from '../ruleContext.ts'
 import { decideBind } from './decideBind.ts'

@@ -1,8 +1,8 @@
 // Tests what a project's bind mounts become on servers, in the first deploy and in later ones.
 import { describe, expect, it } from 'vitest'
-import { readProjectRecord } from '../../../../../shared/compose/projectRecord.ts'
-import type { AdaptChoices, MountListing, StackSource } from '../../../../../shared/model/swarm/stack.ts'
-import { sourceOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { AdaptChoices, MountListing, StackSource } from '#shared/model/swarm/stack.ts'
+import { sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
 import { loadStack } from '../../loadStack.ts'
 import { adaptStack } from '../adaptStack.ts'
 

@@ -1,5 +1,5 @@
 // Chooses what a project's bind mount becomes by default. Facts about the files decide, and in doubt the mount stays.
-import { isDatabaseFile } from '../../../../../shared/databases/databaseFiles.ts'
+import { isDatabaseFile } from '#shared/databases/databaseFiles.ts'
 import { isCopiedBy } from '../../dockerfileStages.ts'
 import { isPlaceholder } from '../../mountedFiles.ts'
 import { findChoice } from '../ruleContext.ts'

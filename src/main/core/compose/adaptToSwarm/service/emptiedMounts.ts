@@ -1,6 +1,6 @@
 // Records the mounts that had files in the last revision, but have none in this copy of the project.
 import { isMap } from 'yaml'
-import { seqIn, textIn } from '../../../../../shared/yaml/yamlNodes.ts'
+import { seqIn, textIn } from '#shared/yaml/yamlNodes.ts'
 import { isAtOrBelow } from '../../mountedFiles.ts'
 import { expandVariables, type AdaptContext } from '../ruleContext.ts'
 import { hasContent } from './decideBind.ts'

@@ -1,8 +1,8 @@
 // composeParity.test.ts compares the values with Compose. These tests cover earlier releases and the messages.
 import { describe, expect, it } from 'vitest'
-import type { StackSource } from '../../../../../shared/model/swarm/stack.ts'
-import { releasedRevision, translateFiles } from '../../../../../testing/compose/translatedProject.ts'
-import { LITERAL_HEADER } from '../../../../../shared/compose/parseEnvStatement.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
+import { releasedRevision, translateFiles } from '#testing/compose/translatedProject.ts'
+import { LITERAL_HEADER } from '#shared/compose/parseEnvStatement.ts'
 import { loadStack } from '../../loadStack.ts'
 
 const project = (text: string, rest = '') => ({

@@ -1,6 +1,6 @@
 // Adapts `env_file`. The loader reads a project's env files as Compose does, but accepts only their paths.
 import { isMap, isSeq } from 'yaml'
-import { escapeDollars, LITERAL_HEADER } from '../../../../../shared/compose/parseEnvStatement.ts'
+import { escapeDollars, LITERAL_HEADER } from '#shared/compose/parseEnvStatement.ts'
 import { toProjectPath, readReferencedFile } from '../referencedFiles.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
@@ -12,8 +12,8 @@ import {
   textIn,
   textOf,
   valueOf,
-} from '../../../../../shared/yaml/yamlNodes.ts'
-import { followsCompose } from '../../../../../shared/compose/projectRecord.ts'
+} from '#shared/yaml/yamlNodes.ts'
+import { followsCompose } from '#shared/compose/projectRecord.ts'
 import { toAssignments } from './assignments.ts'
 
 export function adaptEnvFile(context: RuleContext): void {

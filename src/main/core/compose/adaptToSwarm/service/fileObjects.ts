@@ -1,7 +1,7 @@
 // Stores mounted files in the swarm: files with credentials as secrets, and everything else as configs.
 import { isMap } from 'yaml'
-import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
-import type { MountListing, StackFile } from '../../../../../shared/model/swarm/stack.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
+import type { MountListing, StackFile } from '#shared/model/swarm/stack.ts'
 import {
   list,
   mapping,
@@ -12,7 +12,7 @@ import {
   textOf,
   ensureMap,
   plainScalar,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 import { nameFromPath, uniqueName } from '../generatedNames.ts'
 import { fromProjectPath, toProjectPath } from '../referencedFiles.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'

@@ -1,7 +1,7 @@
 // Decides whether deploys update the tracked files in the volume of a writable folder.
-import { FOLDER_WAYS, folderChoiceId, toFilesLabel } from '../../../../../shared/compose/folderVolumes.ts'
-import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
-import { hasKey } from '../../../../../shared/yaml/yamlNodes.ts'
+import { FOLDER_WAYS, folderChoiceId, toFilesLabel } from '#shared/compose/folderVolumes.ts'
+import { isDatabaseImage } from '#shared/databases/databasePorts.ts'
+import { hasKey } from '#shared/yaml/yamlNodes.ts'
 import { digestMount, FOLDER_LIMITS } from '../../folderManifest.ts'
 import { hasFolderContent } from '../../mountedFiles.ts'
 import { findChoice, imageOf, type RuleContext } from '../ruleContext.ts'

@@ -10,7 +10,7 @@ import {
   setKey,
   textsOf,
   valueOf,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 import { parseGoDuration } from '../../load/units.ts'
 import { dropPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { isOnNodeNetwork } from './networking.ts'

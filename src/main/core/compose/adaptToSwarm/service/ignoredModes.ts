@@ -1,7 +1,7 @@
 // Version 0.5 sent neither executable bits nor links. A mount that it deployed gets them with its next change, so
 // that the upgrade restarts nothing.
-import { readProjectRecord } from '../../../../../shared/compose/projectRecord.ts'
-import type { StackSource } from '../../../../../shared/model/swarm/stack.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { StackSource } from '#shared/model/swarm/stack.ts'
 import { digestMount } from '../../folderManifest.ts'
 import { readMountedFiles, withoutModes } from '../../mountedFiles.ts'
 

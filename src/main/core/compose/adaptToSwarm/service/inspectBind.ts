@@ -1,9 +1,9 @@
 // Gathers the facts about a bind mount of a project's file or folder.
 import { posix } from 'node:path'
 import { isMap } from 'yaml'
-import { isDatabaseFile } from '../../../../../shared/databases/databaseFiles.ts'
-import type { MountListing, StackFile } from '../../../../../shared/model/swarm/stack.ts'
-import { seqIn, textIn } from '../../../../../shared/yaml/yamlNodes.ts'
+import { isDatabaseFile } from '#shared/databases/databaseFiles.ts'
+import type { MountListing, StackFile } from '#shared/model/swarm/stack.ts'
+import { seqIn, textIn } from '#shared/yaml/yamlNodes.ts'
 import { isCopiedBy } from '../../dockerfileStages.ts'
 import { cleanPath, hasDriveLetter, resolveInFolder } from '../../load/paths.ts'
 import { isAtOrBelow, isPlaceholder, pathInFolder, readMountedFiles } from '../../mountedFiles.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { AdaptChoices, StackSource } from '../../../../../shared/model/swarm/stack.ts'
-import { sourceOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import type { AdaptChoices, StackSource } from '#shared/model/swarm/stack.ts'
+import { sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
 import { loadStack } from '../../loadStack.ts'
 import { adaptStack } from '../adaptStack.ts'
 

@@ -1,10 +1,10 @@
 // Compose passes an anonymous volume on to the next container, but Swarm does not. A new database, and any path that
 // the user keeps, therefore gets a named volume.
 import { isMap, type YAMLMap } from 'yaml'
-import { runsServer, splitWords } from '../../../../../shared/databases/databaseCommand.ts'
-import { databaseStorage, hasKnownLayout } from '../../../../../shared/databases/databaseStorage.ts'
-import { isMarked } from '../../../../../shared/storage/classifyMount.ts'
-import { keepFolderChoiceId } from '../../../../../shared/storage/dataFolders.ts'
+import { runsServer, splitWords } from '#shared/databases/databaseCommand.ts'
+import { databaseStorage, hasKnownLayout } from '#shared/databases/databaseStorage.ts'
+import { isMarked } from '#shared/storage/classifyMount.ts'
+import { keepFolderChoiceId } from '#shared/storage/dataFolders.ts'
 import {
   ensureMap,
   list,
@@ -17,8 +17,8 @@ import {
   textIn,
   textsOf,
   valueOf,
-} from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
+} from '#shared/yaml/yamlNodes.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { nameFromPath, uniqueName } from '../generatedNames.ts'
 import { expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
 import { toAssignments } from './assignments.ts'

@@ -1,16 +1,8 @@
 // Finds the volume or host folder that holds a mounted folder's data since the last deploy, and mounts it again.
 import { isMap, YAMLMap } from 'yaml'
-import { readProjectRecord, type ProjectRecord } from '../../../../../shared/compose/projectRecord.ts'
-import { stableStringify } from '../../../../../shared/util/json.ts'
-import {
-  dropKey,
-  ensureMap,
-  hasKey,
-  mapIn,
-  plainScalar,
-  setKey,
-  textOf,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+import { readProjectRecord, type ProjectRecord } from '#shared/compose/projectRecord.ts'
+import { stableStringify } from '#shared/util/json.ts'
+import { dropKey, ensureMap, hasKey, mapIn, plainScalar, setKey, textOf } from '#shared/yaml/yamlNodes.ts'
 import { readDeployedProject, type DeployedMount, type DeployedProject } from '../deployedProject.ts'
 import { findChoice, type AdaptContext } from '../ruleContext.ts'
 import type { RelativeBind } from './inspectBind.ts'

@@ -1,6 +1,6 @@
 // Without a restart policy, Compose leaves an exited container stopped, but Swarm restarts it.
 import { expect, it } from 'vitest'
-import { adapt, stackOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import { adapt, stackOf } from '#testing/compose/swarmAdaptationFixture.ts'
 
 const text = `services:
   setup: { image: setup, healthcheck: { test: test -f /done } }

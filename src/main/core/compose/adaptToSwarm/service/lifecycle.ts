@@ -9,7 +9,7 @@ import {
   valueOf,
   ensureMap,
   plainScalar,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 import { keepRunningSettings } from './runningSettings.ts'
 import { readDependencies } from './startOrder.ts'
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { adapt, dataOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import { adapt, dataOf } from '#testing/compose/swarmAdaptationFixture.ts'
 
 const adaptService = (value: string): unknown =>
   dataOf(adapt(`services: { web: { image: web, use_api_socket: ${value} } }`)).services.web

@@ -1,8 +1,8 @@
 // Adapts volumes and bind mounts. Project files exist on only one host, but tasks can run on any node.
 import { hash } from 'node:crypto'
 import { isScalar, isSeq, type YAMLMap, isMap } from 'yaml'
-import { parseBytes } from '../../../../../shared/text/units.ts'
-import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
+import { parseBytes } from '#shared/text/units.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { expandPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
@@ -19,7 +19,7 @@ import {
   mapIn,
   plainOf,
   ensureMap,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 import { splitMount } from '../../resolve/shortSyntax.ts'
 import { targetOf, resolveMount } from './parseMount.ts'
 import { addConstraint } from './placement.ts'

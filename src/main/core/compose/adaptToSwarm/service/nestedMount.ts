@@ -1,8 +1,8 @@
 // Mounts a subfolder of a writable folder from that folder's storage, so that their services see the same files.
 import { posix } from 'node:path'
-import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
-import { mapping, plainScalar, quoted } from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
+import { isDatabaseImage } from '#shared/databases/databasePorts.ts'
+import { mapping, plainScalar, quoted } from '#shared/yaml/yamlNodes.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { isAtOrBelow, pathInFolder } from '../../mountedFiles.ts'
 import { imageOf, type Choice } from '../ruleContext.ts'
 import { decideBind, hasContent } from './decideBind.ts'

@@ -22,7 +22,7 @@ import {
   ensureMap,
   plainScalar,
   type PlainValue,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 import { dropUnsupportedKeys } from './unsupportedKeys.ts'
 import { adaptPort } from './ports.ts'
 import { containersOf } from './runningProject.ts'

@@ -3,7 +3,7 @@ import { isMap } from 'yaml'
 import { normalizeMountSource } from '../../load/paths.ts'
 import { splitMount } from '../../resolve/shortSyntax.ts'
 import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts'
-import { hasKey, mapIn, textIn, textOf } from '../../../../../shared/yaml/yamlNodes.ts'
+import { hasKey, mapIn, textIn, textOf } from '#shared/yaml/yamlNodes.ts'
 
 export interface Mount {
   readonly source: string

@@ -1,5 +1,5 @@
 import type { YAMLMap } from 'yaml'
-import { list, quoted, seqIn, setKey, ensureMap, plainScalar } from '../../../../../shared/yaml/yamlNodes.ts'
+import { list, quoted, seqIn, setKey, ensureMap, plainScalar } from '#shared/yaml/yamlNodes.ts'
 
 export function addConstraint(node: YAMLMap, constraint: string): void {
   const placement = ensureMap(node, 'deploy', 'placement')

@@ -1,10 +1,6 @@
 // Adapts published ports. Swarm publishes a port on every node and cannot bind it to a specific address.
 import { isMap, isScalar } from 'yaml'
-import {
-  DATABASE_PORT_RISK,
-  isDataStoreImage,
-  isDatabasePort,
-} from '../../../../../shared/databases/databasePorts.ts'
+import { DATABASE_PORT_RISK, isDataStoreImage, isDatabasePort } from '#shared/databases/databasePorts.ts'
 import { expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
@@ -18,9 +14,9 @@ import {
   textOf,
   valueOf,
   plainScalar,
-} from '../../../../../shared/yaml/yamlNodes.ts'
-import { joinNames, lowerFirst } from '../../../../../shared/text/strings.ts'
-import { isLoopbackAddress, isWildcardAddress } from '../../../../../shared/network/portRelay.ts'
+} from '#shared/yaml/yamlNodes.ts'
+import { joinNames, lowerFirst } from '#shared/text/strings.ts'
+import { isLoopbackAddress, isWildcardAddress } from '#shared/network/portRelay.ts'
 import { parseBinding, splitPort, type Binding } from '../../resolve/shortSyntax.ts'
 import { findBuiltDatabase, readStages } from './builtImage.ts'
 import { isConvertedPort } from './convertedPorts.ts'

@@ -1,16 +1,7 @@
 // Reads the steps of Compose's `pre_start`. As in Compose, a step inherits every setting that it does not replace.
 import { isMap, isNode } from 'yaml'
-import { UNBUILT_IMAGE } from '../../../../../shared/compose/projectRecord.ts'
-import {
-  hasKey,
-  keyOf,
-  list,
-  plainScalar,
-  seqIn,
-  setKey,
-  textOf,
-  valueOf,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+import { UNBUILT_IMAGE } from '#shared/compose/projectRecord.ts'
+import { hasKey, keyOf, list, plainScalar, seqIn, setKey, textOf, valueOf } from '#shared/yaml/yamlNodes.ts'
 import { toList } from '../../resolve/mergeRules.ts'
 import { uniqueName } from '../generatedNames.ts'
 import { createRuleContext, dropPath, expandVariables, type RuleContext } from '../ruleContext.ts'

@@ -1,7 +1,7 @@
 import { posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import type { AdaptChoices } from '../../../../../shared/model/swarm/stack.ts'
-import { adapt, dataOf, sourceOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import type { AdaptChoices } from '#shared/model/swarm/stack.ts'
+import { adapt, dataOf, sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
 
 type Files = Readonly<Record<string, string>>
 const adaptMount = (keys: string, mount: string, files: Files = {}, choices: AdaptChoices = {}) => {

@@ -1,21 +1,14 @@
 // Converts bind mounts of project files and folders into mounts that work on any node.
 import { posix } from 'node:path'
 import { isMap } from 'yaml'
-import { capitalize } from '../../../../../shared/text/strings.ts'
-import {
-  dropKey,
-  ensureMap,
-  mapping,
-  plainScalar,
-  seqIn,
-  setKey,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+import { capitalize } from '#shared/text/strings.ts'
+import { dropKey, ensureMap, mapping, plainScalar, seqIn, setKey } from '#shared/yaml/yamlNodes.ts'
 import { digestMount, FOLDER_LIMITS } from '../../folderManifest.ts'
 import { isAtOrBelow } from '../../mountedFiles.ts'
-import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { hasDriveLetter } from '../../load/paths.ts'
 import { nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
-import { folderLabel } from '../../../../../shared/compose/folderVolumes.ts'
+import { folderLabel } from '#shared/compose/folderVolumes.ts'
 import { expandVariables, imageOf, type Choice, type RuleContext } from '../ruleContext.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
 import { decideBind, type BindDecision } from './decideBind.ts'

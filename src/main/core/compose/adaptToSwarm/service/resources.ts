@@ -12,7 +12,7 @@ import {
   valueOf,
   ensureMap,
   plainScalar,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 
 export function adaptResources(context: RuleContext): void {
   moveResource(context, 'cpus', 'limits', 'cpus')

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { readProjectRecord } from '../../../../../shared/compose/projectRecord.ts'
-import type { RunningProject } from '../../../../../shared/model/swarm/runningProject.ts'
-import { stackSource, type AdaptChoices } from '../../../../../shared/model/swarm/stack.ts'
-import { classifyMount } from '../../../../../shared/storage/classifyMount.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import type { RunningProject } from '#shared/model/swarm/runningProject.ts'
+import { stackSource, type AdaptChoices } from '#shared/model/swarm/stack.ts'
+import { classifyMount } from '#shared/storage/classifyMount.ts'
 import { loadStack } from '../../loadStack.ts'
 import { adaptStack } from '../adaptStack.ts'
 

@@ -1,10 +1,6 @@
 // Keeps the ports of a running Compose project as they are: in host mode, or on their address through the port relay.
 import { isMap, type YAMLMap } from 'yaml'
-import {
-  CHANGED_PORTS_LABEL,
-  isLoopbackAddress,
-  isWildcardAddress,
-} from '../../../../../shared/network/portRelay.ts'
+import { CHANGED_PORTS_LABEL, isLoopbackAddress, isWildcardAddress } from '#shared/network/portRelay.ts'
 import {
   dropKey,
   list,
@@ -15,7 +11,7 @@ import {
   seqIn,
   setKey,
   textIn,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import { canRelay, everywhere, internalOnly, portId, readBinding, relay, relayOption } from './ports.ts'
 import { splitPort, type Binding } from '../../resolve/shortSyntax.ts'

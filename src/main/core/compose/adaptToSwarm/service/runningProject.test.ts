@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { stackSource } from '../../../../../shared/model/swarm/stack.ts'
+import { stackSource } from '#shared/model/swarm/stack.ts'
 import { adaptStack } from '../adaptStack.ts'
-import { getPath, recordOf } from '../../../../../shared/util/json.ts'
+import { getPath, recordOf } from '#shared/util/json.ts'
 
 const container = {
   name: 'web',

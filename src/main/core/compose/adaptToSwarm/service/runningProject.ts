@@ -1,6 +1,6 @@
 // If the files belong to a running Compose project, keeps each service's node, image and host paths.
 import { isMap } from 'yaml'
-import { isHostPath } from '../../../../../shared/storage/hostPaths.ts'
+import { isHostPath } from '#shared/storage/hostPaths.ts'
 import {
   dropKey,
   hasKey,
@@ -10,8 +10,8 @@ import {
   seqIn,
   setKey,
   textIn,
-} from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
+} from '#shared/yaml/yamlNodes.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { cleanPath, resolveInFolder } from '../../load/paths.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import { parseMount, resolveMount, targetOf } from './parseMount.ts'

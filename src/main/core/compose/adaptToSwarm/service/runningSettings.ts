@@ -1,6 +1,6 @@
 // In a conversion, takes settings from the containers, because the files may have changed since they started.
-import { QUEUE_FOLDER } from '../../../../../shared/databases/rabbitMq.ts'
-import { joinNames } from '../../../../../shared/text/strings.ts'
+import { QUEUE_FOLDER } from '#shared/databases/rabbitMq.ts'
+import { joinNames } from '#shared/text/strings.ts'
 import {
   ensureMap,
   mapIn,
@@ -11,8 +11,8 @@ import {
   textIn,
   textsOf,
   valueOf,
-} from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
+} from '#shared/yaml/yamlNodes.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { Problems } from '../../load/problems.ts'
 import { readServiceEnvFile } from '../../load/serviceEnvironment.ts'
 import { SourceText } from '../../load/yamlTree.ts'

@@ -1,6 +1,6 @@
 // Adapts the remaining service settings: environment, labels, logging and platform.
 import { isMap, isPair, isScalar, isSeq, type Pair, type Scalar } from 'yaml'
-import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { Problems } from '../../load/problems.ts'
 import { readAssignments } from '../../load/variables.ts'
 import { SourceText } from '../../load/yamlTree.ts'
@@ -22,7 +22,7 @@ import {
   mapping,
   plainOf,
   plainScalar,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 import { setAssignment, toAssignments } from './assignments.ts'
 import { adaptBuild } from './build.ts'
 import { adaptEnvFile } from './envFile.ts'

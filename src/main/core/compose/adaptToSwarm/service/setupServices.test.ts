@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { releasedRevision, translateFiles } from '../../../../../testing/compose/translatedProject.ts'
+import { releasedRevision, translateFiles } from '#testing/compose/translatedProject.ts'
 import { loadStack } from '../../loadStack.ts'
 
 const ID = 'services.job.deploy.restart_policy'

@@ -1,6 +1,6 @@
 // Chooses the restart policy of a service that has none. Compose leaves an exited container stopped, but Swarm
 // restarts it, so a setup service would repeat its work.
-import { isDataStoreImage } from '../../../../../shared/databases/databasePorts.ts'
+import { isDataStoreImage } from '#shared/databases/databasePorts.ts'
 import {
   ensureMap,
   hasKey,
@@ -10,7 +10,7 @@ import {
   setKey,
   textIn,
   valueOf,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 import { expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
 import { toAssignments } from './assignments.ts'
 import { findBuiltDatabase } from './builtImage.ts'

@@ -6,9 +6,9 @@ import {
   formatStartOrder,
   parseStartOrder,
   type Dependency,
-} from '../../../../../shared/compose/startOrder.ts'
-import { RUN_ONCE_LABEL } from '../../../../../shared/model/swarm/service.ts'
-import { joinNames } from '../../../../../shared/text/strings.ts'
+} from '#shared/compose/startOrder.ts'
+import { RUN_ONCE_LABEL } from '#shared/model/swarm/service.ts'
+import { joinNames } from '#shared/text/strings.ts'
 import {
   ensureMap,
   keyOf,
@@ -20,7 +20,7 @@ import {
   setKey,
   textIn,
   valueOf,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 import { dropPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { setAssignment, toAssignments } from './assignments.ts'
 import { adaptHealthCheck } from './healthCheck.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { readProjectRecord } from '../../../../../shared/compose/projectRecord.ts'
-import { sourceOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import { sourceOf } from '#testing/compose/swarmAdaptationFixture.ts'
 import { adaptStack } from '../adaptStack.ts'
 
 function listNotes(setting: string, way: string, upstream = 'app'): string {

@@ -1,6 +1,6 @@
 // Refuses a service that would not work as written, unless the user leaves it out or accepts the loss.
-import { joinNames } from '../../../../../shared/text/strings.ts'
-import { hasKey, mapIn, pairOf, plainOf } from '../../../../../shared/yaml/yamlNodes.ts'
+import { joinNames } from '#shared/text/strings.ts'
+import { hasKey, mapIn, pairOf, plainOf } from '#shared/yaml/yamlNodes.ts'
 import { isRepositoryUrl } from '../../resolve/relativePaths.ts'
 import { dropPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { buildSectionOf } from './build.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { translateFiles } from '../../../../../testing/compose/translatedProject.ts'
+import { translateFiles } from '#testing/compose/translatedProject.ts'
 import { loadStack } from '../../loadStack.ts'
 
 it('keeps the `x-` keys that a stack file accepts', () => {

@@ -1,6 +1,6 @@
 // Removes the keys that Swarm does not support. The reasons that users see are in keySupport.ts.
-import { shapesAt } from '../../../../../shared/compose/composeKeys.ts'
-import { dropKey, keyOf } from '../../../../../shared/yaml/yamlNodes.ts'
+import { shapesAt } from '#shared/compose/composeKeys.ts'
+import { dropKey, keyOf } from '#shared/yaml/yamlNodes.ts'
 import { isMap, isSeq, type YAMLMap } from 'yaml'
 import type { KeySupport } from '../keySupport.ts'
 import type { RuleContext } from '../ruleContext.ts'

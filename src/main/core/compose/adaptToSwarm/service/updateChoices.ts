@@ -2,22 +2,10 @@
 // The plan applies them, because it knows the images and the domains.
 import { posix } from 'node:path'
 import { isMap } from 'yaml'
-import {
-  overlapChoiceId,
-  portCheckChoiceId,
-  type ProjectRecord,
-} from '../../../../../shared/compose/projectRecord.ts'
-import { findDataStore } from '../../../../../shared/databases/dataStores.ts'
-import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
-import {
-  hasKey,
-  mapIn,
-  plainOf,
-  seqIn,
-  textIn,
-  textsOf,
-  valueOf,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+import { overlapChoiceId, portCheckChoiceId, type ProjectRecord } from '#shared/compose/projectRecord.ts'
+import { findDataStore } from '#shared/databases/dataStores.ts'
+import { isDatabaseImage } from '#shared/databases/databasePorts.ts'
+import { hasKey, mapIn, plainOf, seqIn, textIn, textsOf, valueOf } from '#shared/yaml/yamlNodes.ts'
 import { isCopiedBy } from '../../dockerfileStages.ts'
 import { bytesOf } from '../../load/decodeText.ts'
 import { isProxyConfigPath, listProxyConfigSources, listUpstreams } from '../../proxyConfig.ts'

@@ -1,7 +1,7 @@
 // composeParity.test.ts compares the values with Compose. These tests cover what it cannot see.
 import { expect, it } from 'vitest'
-import { readProjectRecord } from '../../../../../shared/compose/projectRecord.ts'
-import { translateFiles } from '../../../../../testing/compose/translatedProject.ts'
+import { readProjectRecord } from '#shared/compose/projectRecord.ts'
+import { translateFiles } from '#testing/compose/translatedProject.ts'
 import { loadStack } from '../../loadStack.ts'
 
 it.each([

@@ -1,6 +1,6 @@
 // Rewrites values that Compose accepts, but that a stack file rejects or ignores.
 import { isMap, isScalar, isSeq } from 'yaml'
-import { shapesAt } from '../../../../../shared/compose/composeKeys.ts'
+import { shapesAt } from '#shared/compose/composeKeys.ts'
 import {
   dropKey,
   hasKey,
@@ -13,7 +13,7 @@ import {
   textOf,
   textsOf,
   valueOf,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 import { resolvePlain } from '../../load/scalars.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { adapt, dataOf, sourceOf, stackOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import { adapt, dataOf, sourceOf, stackOf } from '#testing/compose/swarmAdaptationFixture.ts'
 
 /** Returns the adapted mounts of `web`, which uses `volumes_from` to inherit the mounts of `db`. */
 const inheritedMounts = (from: string, mounts: readonly string[], own: readonly string[] = []): unknown => {

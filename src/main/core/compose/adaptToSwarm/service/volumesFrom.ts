@@ -1,7 +1,7 @@
 // Replaces `volumes_from` with copies of the other service's mounts.
 import { isMap, type Node } from 'yaml'
 import { type RuleContext } from '../ruleContext.ts'
-import { dropKey, list, seqIn, setKey, textOf, plainScalar } from '../../../../../shared/yaml/yamlNodes.ts'
+import { dropKey, list, seqIn, setKey, textOf, plainScalar } from '#shared/yaml/yamlNodes.ts'
 import { splitMount } from '../../resolve/shortSyntax.ts'
 import { targetOf } from './parseMount.ts'
 

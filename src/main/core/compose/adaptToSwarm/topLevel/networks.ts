@@ -15,7 +15,7 @@ import {
   setKey,
   textIn,
   plainScalar,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 
 export function adaptNetwork(context: RuleContext, name: string): void {
   const { node } = context

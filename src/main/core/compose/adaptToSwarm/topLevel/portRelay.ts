@@ -1,17 +1,17 @@
 // Adds the port relay. A service cannot join both the host network and an overlay network, so the relay is two nginx
 // services with Unix sockets between them.
 import { Document, Scalar } from 'yaml'
-import { pinnedImage } from '../../../../../shared/imageTags.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
 import {
   formatListener,
   formatRelayedPorts,
   RELAY_LABEL,
   RELAY_PORTS_LABEL,
   type RelayedPort,
-} from '../../../../../shared/network/portRelay.ts'
-import { STACK_LABEL } from '../../../../../shared/util/dockerLabels.ts'
-import { ensureMap, hasKey, mapIn, plainScalar, setKey } from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
+} from '#shared/network/portRelay.ts'
+import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import { ensureMap, hasKey, mapIn, plainScalar, setKey } from '#shared/yaml/yamlNodes.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { uniqueName } from '../generatedNames.ts'
 import type { AdaptContext } from '../ruleContext.ts'
 import { networksOf } from '../service/networking.ts'

@@ -7,9 +7,9 @@ import {
   PROJECT_KEY,
   REGISTRY_CHOICE,
   type ProjectRecord,
-} from '../../../../../shared/compose/projectRecord.ts'
-import { list, plainScalar, quoted, dropKey } from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
+} from '#shared/compose/projectRecord.ts'
+import { list, plainScalar, quoted, dropKey } from '#shared/yaml/yamlNodes.ts'
+import { escapeDollars } from '#shared/compose/parseEnvStatement.ts'
 import { applyProfiles } from '../../resolve/profiles.ts'
 import {
   expandVariables,

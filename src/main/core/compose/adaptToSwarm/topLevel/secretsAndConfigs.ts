@@ -2,8 +2,8 @@
 // `file` and `external` for them.
 import { posix } from 'node:path'
 import { isMap } from 'yaml'
-import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
-import { getPath } from '../../../../../shared/util/json.ts'
+import { mayBeSecret } from '#shared/access/mayBeSecret.ts'
+import { getPath } from '#shared/util/json.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
 import { toProjectPath } from '../referencedFiles.ts'
 import { nameFromPath, uniqueName } from '../generatedNames.ts'
@@ -22,7 +22,7 @@ import {
   setKey,
   textIn,
   plainScalar,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+} from '#shared/yaml/yamlNodes.ts'
 
 export function adaptFileObject(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
   if (hasKey(context.node, 'content')) adaptInlineContent(context, kind, name)

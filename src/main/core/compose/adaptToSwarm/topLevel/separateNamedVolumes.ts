@@ -1,15 +1,7 @@
 // A mounted folder's volume is named after the folder. If the project later declares a volume with that name, the new
 // volume gets another key, because the folder's volume already has data.
 import { isMap, isScalar } from 'yaml'
-import {
-  ensureMap,
-  hasKey,
-  keyOf,
-  mapIn,
-  plainScalar,
-  seqIn,
-  setKey,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+import { ensureMap, hasKey, keyOf, mapIn, plainScalar, seqIn, setKey } from '#shared/yaml/yamlNodes.ts'
 import { uniqueName } from '../generatedNames.ts'
 import { expandVariables, type AdaptContext } from '../ruleContext.ts'
 import { splitVolumeEntry } from '../service/parseMount.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { adapt, dataOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import { adapt, dataOf } from '#testing/compose/swarmAdaptationFixture.ts'
 
 const id = 'volumes.data.driver'
 const binding = (device: string): string => `services: { web: { image: web, volumes: ["data:/data"] } }

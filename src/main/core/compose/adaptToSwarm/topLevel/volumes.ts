@@ -3,15 +3,7 @@ import { pathOnNodes } from '../generatedNames.ts'
 import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts'
 import { quoteBooleans } from '../service/values.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
-import {
-  dropKey,
-  hasKey,
-  mapIn,
-  setKey,
-  textIn,
-  ensureMap,
-  plainScalar,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+import { dropKey, hasKey, mapIn, setKey, textIn, ensureMap, plainScalar } from '#shared/yaml/yamlNodes.ts'
 import { resolveInFolder } from '../../load/paths.ts'
 
 /**

@@ -9,12 +9,12 @@ import {
   isOpenAndUnmuted,
   NO_CLUSTER,
   type Alert,
-} from '../../../../../shared/state/alert.ts'
-import type { Client } from '../../../../../shared/contract/index.ts'
-import { needsThisComputer } from '../../../../../shared/state/channelEndpoint.ts'
-import type { Core } from '../../../../core/core.ts'
-import { startPeriodicJob } from '../../../../core/jobs/periodicJob.ts'
-import { storedDocument } from '../../../../core/store/database.ts'
+} from '#shared/state/alert.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { needsThisComputer } from '#shared/state/channelEndpoint.ts'
+import type { Core } from '#core/core.ts'
+import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
+import { storedDocument } from '#core/store/database.ts'
 import { readEndpoint, type AlertStore } from '../../../alerts/index.ts'
 import { digestEndpoint, withTimeZone } from '../../moveAlerts.ts'
 import type { HostLink } from '../hostLink.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { Alert } from '../../../../../shared/state/alert.ts'
+import type { Alert } from '#shared/state/alert.ts'
 import { defaultAlertRules } from '../../../alerts/index.ts'
 import { isSentByHost, type HostDelivery } from './hostDelivery.ts'
 

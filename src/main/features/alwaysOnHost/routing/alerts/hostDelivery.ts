@@ -1,5 +1,5 @@
 // Decides which side sends an alert to a channel that both sides have. The host sends it whenever it can.
-import { type Alert, type AlertRule } from '../../../../../shared/state/alert.ts'
+import { type Alert, type AlertRule } from '#shared/state/alert.ts'
 import { isOpen, isSameProblem } from './mergeAlerts.ts'
 
 /** How long this computer waits for the host to raise the same alert. The host may never see the problem. */

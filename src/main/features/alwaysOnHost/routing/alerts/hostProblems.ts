@@ -1,7 +1,7 @@
 // The always-on host's part of a cluster's problems: its outage, its failed work and the alerts that only it has.
-import type { ClusterHost } from '../../../../../shared/state/clusterHost.ts'
-import { describeHostProblem } from '../../../../../shared/state/hostProblem.ts'
-import type { Problem } from '../../../../../shared/state/problem.ts'
+import type { ClusterHost } from '#shared/state/clusterHost.ts'
+import { describeHostProblem } from '#shared/state/hostProblem.ts'
+import type { Problem } from '#shared/state/problem.ts'
 import { getProblemKey, HOST_OUTAGE_KEY, UNREACHABLE_KEY } from '../../../alerts/index.ts'
 import type { HostLink } from '../hostLink.ts'
 import { followHost } from '../hostStreams.ts'

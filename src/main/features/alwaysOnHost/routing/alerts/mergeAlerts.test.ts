@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Alert } from '../../../../../shared/state/alert.ts'
-import { stub } from '../../../../../testing/stub.ts'
+import type { Alert } from '#shared/state/alert.ts'
+import { stub } from '#testing/stub.ts'
 import { isOpenOnlyOnHost } from './mergeAlerts.ts'
 
 test('a problem that has ended here returns only if the host keeps reporting it', () => {

@@ -1,5 +1,5 @@
 // Combines the alerts of this computer and of the always-on host into one row per problem.
-import { NO_CLUSTER, type Alert } from '../../../../../shared/state/alert.ts'
+import { NO_CLUSTER, type Alert } from '#shared/state/alert.ts'
 
 export interface MergedAlert {
   readonly row: Alert

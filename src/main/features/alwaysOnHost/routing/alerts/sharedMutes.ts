@@ -1,5 +1,5 @@
 // Mutes an alert on every side that has it, including a side that raises it later or was away.
-import type { Alert } from '../../../../../shared/state/alert.ts'
+import type { Alert } from '#shared/state/alert.ts'
 import type { RoutingDeps } from '../route.ts'
 import { identifyAlert, isOpen } from './mergeAlerts.ts'
 

@@ -1,10 +1,10 @@
 // One list of alert rules and channels for both sides. A change goes to the host first, so that nothing changes
 // while the host is away. This computer keeps a copy of each channel for the alerts that the host cannot send.
-import type { Client } from '../../../../../shared/contract/index.ts'
-import { AppError } from '../../../../../shared/errors.ts'
-import type { AlertRule } from '../../../../../shared/state/alert.ts'
-import { findMissingCredentials, needsThisComputer } from '../../../../../shared/state/channelEndpoint.ts'
-import { waitAtMost } from '../../../../../shared/util/withTimeout.ts'
+import type { Client } from '#shared/contract/index.ts'
+import { AppError } from '#shared/errors.ts'
+import type { AlertRule } from '#shared/state/alert.ts'
+import { findMissingCredentials, needsThisComputer } from '#shared/state/channelEndpoint.ts'
+import { waitAtMost } from '#shared/util/withTimeout.ts'
 import { addChannelToHost, hasSameSettings, withoutLocalLink } from '../../moveAlerts.ts'
 import type { Routes, RoutingDeps } from '../route.ts'
 

@@ -2,8 +2,8 @@
 // each problem is announced once, whichever side raises it first and however often the app starts.
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
-import { isOpenAndUnmuted, NO_CLUSTER, type Alert } from '../../../../../shared/state/alert.ts'
-import { storedDocument } from '../../../../core/store/database.ts'
+import { isOpenAndUnmuted, NO_CLUSTER, type Alert } from '#shared/state/alert.ts'
+import { storedDocument } from '#core/store/database.ts'
 import {
   buildDesktopNotification,
   groupByCluster,

@@ -1,8 +1,8 @@
 // Before Engine 29.6, a task that cannot pull its image reports only that the image is missing. Pulling the
 // image directly on the node reveals the cause.
-import { AppError } from '../../../../../shared/errors.ts'
-import type { Engine } from '../../../../core/docker/engine.ts'
-import { pullImage } from '../../../../core/images/pullImage.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { pullImage } from '#core/images/pullImage.ts'
 
 /** Returns Docker's error message, or null if there is none. Never rejects. */
 export async function explainPullFailure(

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
-import { fakeHost } from '../../../../../testing/docker/fakeHost.ts'
+import { fakeHost } from '#testing/docker/fakeHost.ts'
 import { fetchOnHost, readMeshHost } from './meshHost.ts'
 
 const { signal } = new AbortController()

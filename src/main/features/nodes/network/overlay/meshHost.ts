@@ -1,9 +1,9 @@
 // Runs the parts of the routing mesh test that need a shell on the node. None of them needs root.
-import { waitAtMost, withTimeout } from '../../../../../shared/util/withTimeout.ts'
-import type { Host } from '../../../../core/hosts/host.ts'
-import { lxcCheckScript, parseLxcMode, type LxcMode } from '../../../../core/hosts/lxcCheck.ts'
-import { ScriptLines } from '../../../../core/hosts/scriptOutputLines.ts'
-import { ipvsCheckScript } from '../../../../core/nodeConnections/readSystemDetails.ts'
+import { waitAtMost, withTimeout } from '#shared/util/withTimeout.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { lxcCheckScript, parseLxcMode, type LxcMode } from '#core/hosts/lxcCheck.ts'
+import { ScriptLines } from '#core/hosts/scriptOutputLines.ts'
+import { ipvsCheckScript } from '#core/nodeConnections/readSystemDetails.ts'
 
 const SCRIPT_TIMEOUT_MS = 20_000
 

@@ -1,7 +1,7 @@
 // Scripts for the overlay test. Each container serves a page and fetches the pages of the others.
 import { z } from 'zod'
-import type { MeshResult } from '../../../../../shared/model/setup/networkTest.ts'
-import { ScriptLines } from '../../../../core/hosts/scriptOutputLines.ts'
+import type { MeshResult } from '#shared/model/setup/networkTest.ts'
+import { ScriptLines } from '#core/hosts/scriptOutputLines.ts'
 
 export const HTTP_PORT = 8080
 /** The large test page is sent in full-size packets, so it fails to load if the MTU is wrong. */

@@ -1,22 +1,22 @@
 // Creates, watches and removes the network and services that the overlay test uses.
 import { z } from 'zod'
-import { AppError } from '../../../../../shared/errors.ts'
-import type { Engine } from '../../../../core/docker/engine.ts'
+import { AppError } from '#shared/errors.ts'
+import type { Engine } from '#core/docker/engine.ts'
 import {
   removeLeftoverServices,
   runTemporaryService,
   type TemporaryService,
   type TemporaryTask,
-} from '../../../../core/containers/temporaryService.ts'
-import { createNetwork, listRawNetworks, removeNetwork } from '../../../../core/docker/api/networks.ts'
-import { orNull } from '../../../../core/docker/notFound.ts'
-import { explainOverlayError } from '../../../../core/state/overlayCheck.ts'
-import { parseRecord } from '../../../../core/docker/fieldSchemas.ts'
-import { inspectServiceById } from '../../../../core/docker/api/services.ts'
+} from '#core/containers/temporaryService.ts'
+import { createNetwork, listRawNetworks, removeNetwork } from '#core/docker/api/networks.ts'
+import { orNull } from '#core/docker/notFound.ts'
+import { explainOverlayError } from '#core/state/overlayCheck.ts'
+import { parseRecord } from '#core/docker/fieldSchemas.ts'
+import { inspectServiceById } from '#core/docker/api/services.ts'
 import { backendScript, HTTP_PORT, serveScript } from './overlayTestScript.ts'
-import { retry, waitUntil } from '../../../../core/jobs/waitUntil.ts'
-import { isPoolOverlapError } from '../../../../../shared/network/addresses.ts'
-import { classifyPullFailure, isPullFailure } from '../../../../core/images/pullFailure.ts'
+import { retry, waitUntil } from '#core/jobs/waitUntil.ts'
+import { isPoolOverlapError } from '#shared/network/addresses.ts'
+import { classifyPullFailure, isPullFailure } from '#core/images/pullFailure.ts'
 
 /** Label used to find services and networks left behind by an interrupted test. */
 export const verifyLabel = 'swarmdeck.verify'

@@ -1,12 +1,12 @@
 // Tests Docker's load balancers. From each node, a test container requests one backend through its virtual IP
 // and through a published port. With a single backend, a failure is the fault of the requesting node.
 import { randomInt } from 'node:crypto'
-import type { MeshCause, MeshResult } from '../../../../../shared/model/setup/networkTest.ts'
-import { withTimeout } from '../../../../../shared/util/withTimeout.ts'
-import { execInContainer } from '../../../../core/docker/containerExec.ts'
-import { toAppError } from '../../../../core/docker/toAppError.ts'
-import { waitUntil } from '../../../../core/jobs/waitUntil.ts'
-import { listNetworks } from '../../../../core/state/read/networks.ts'
+import type { MeshCause, MeshResult } from '#shared/model/setup/networkTest.ts'
+import { withTimeout } from '#shared/util/withTimeout.ts'
+import { execInContainer } from '#core/docker/containerExec.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
+import { listNetworks } from '#core/state/read/networks.ts'
 import { fetchOnHost, readMeshHost, type MeshHost } from './meshHost.ts'
 import { buildMeshScript, parseMeshOutput, type MeshOutput, type MeshTarget } from './overlayTestScript.ts'
 import { runMeshBackend, type TestTask } from './overlayTestService.ts'

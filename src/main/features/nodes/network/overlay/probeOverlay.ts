@@ -1,12 +1,12 @@
 // Starts a container on each node in a temporary overlay network. Each container sends HTTP requests to all
 // the others. Failed routes are retried until the Docker daemons have had time to discover each other.
-import { AppError } from '../../../../../shared/errors.ts'
-import type { MeshResult, OverlayTest } from '../../../../../shared/model/setup/networkTest.ts'
-import { abortAfter, runWithTimeout } from '../../../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../../../core/docker/engine.ts'
-import { execInContainer } from '../../../../core/docker/containerExec.ts'
-import type { Host } from '../../../../core/hosts/host.ts'
-import { waitUntil } from '../../../../core/jobs/waitUntil.ts'
+import { AppError } from '#shared/errors.ts'
+import type { MeshResult, OverlayTest } from '#shared/model/setup/networkTest.ts'
+import { abortAfter, runWithTimeout } from '#shared/util/withTimeout.ts'
+import type { Engine } from '#core/docker/engine.ts'
+import { execInContainer } from '#core/docker/containerExec.ts'
+import type { Host } from '#core/hosts/host.ts'
+import { waitUntil } from '#core/jobs/waitUntil.ts'
 import { buildFetchScript, parseFetchResults, type FetchResult } from './overlayTestScript.ts'
 import {
   removeTestServices,

@@ -1,8 +1,8 @@
 // Describes the result of the routing mesh test.
-import type { MeshResult } from '../../../../../shared/model/setup/networkTest.ts'
-import { capitalize } from '../../../../../shared/text/strings.ts'
-import { formatList } from '../../../../core/actions/previewText.ts'
-import { describeMeshFailures } from '../../../../core/state/health/routingMesh.ts'
+import type { MeshResult } from '#shared/model/setup/networkTest.ts'
+import { capitalize } from '#shared/text/strings.ts'
+import { formatList } from '#core/actions/previewText.ts'
+import { describeMeshFailures } from '#core/state/health/routingMesh.ts'
 
 /** Returns null if no node failed. */
 export function findMeshProblem(

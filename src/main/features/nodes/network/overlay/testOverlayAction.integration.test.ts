@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { testApp } from '../../../../../testing/appFixture.ts'
-import { meshResult } from '../../../../../testing/shared/meshSamples.ts'
+import { testApp } from '#testing/appFixture.ts'
+import { meshResult } from '#testing/shared/meshSamples.ts'
 import { NetworkMonitor } from '../networkMonitor.ts'
 import * as overlay from './probeOverlay.ts'
 

@@ -1,12 +1,12 @@
 // Detects addresses that conflict with another server or with the swarm's address pool.
-import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts } from '#shared/model/setup/setup.ts'
 import type { ComparisonContext } from '../probes.ts'
 import { blocking, warning, type RemedyTarget } from './finding.ts'
 import { upgradeDockerRemedy } from './dockerPackages.ts'
 import { addressFinding } from './network.ts'
-import { isVersionBelow } from '../../../../../shared/util/compareVersions.ts'
+import { isVersionBelow } from '#shared/util/compareVersions.ts'
 import { findPoolOverlaps } from '../../addressPools.ts'
-import { formatList } from '../../../../core/actions/previewText.ts'
+import { formatList } from '#core/actions/previewText.ts'
 
 interface NamedMachine extends RemedyTarget {
   readonly name: string

@@ -1,8 +1,8 @@
 // Checks a server's disk space, memory and kernel modules.
-import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
-import { formatPreciseBytes } from '../../../../../shared/text/units.ts'
-import { capitalize } from '../../../../../shared/text/strings.ts'
-import { GIB } from '../../../../../shared/util/unitSizes.ts'
+import type { MachineFinding, MachineFacts } from '#shared/model/setup/setup.ts'
+import { formatPreciseBytes } from '#shared/text/units.ts'
+import { capitalize } from '#shared/text/strings.ts'
+import { GIB } from '#shared/util/unitSizes.ts'
 import {
   rootRemedy,
   blocking,
@@ -13,8 +13,8 @@ import {
   type RemedyTarget,
   type Inspection,
 } from './finding.ts'
-import type { DiskSpace } from '../../../../core/hosts/dockerDisks.ts'
-import { LXC_HOST_COMMANDS, MESH_CAUSES } from '../../../../core/state/health/routingMesh.ts'
+import type { DiskSpace } from '#core/hosts/dockerDisks.ts'
+import { LXC_HOST_COMMANDS, MESH_CAUSES } from '#core/state/health/routingMesh.ts'
 import { getExtraModulesCommand } from './kernelModules.ts'
 
 const MIN_FREE_BYTES = 2 * GIB

@@ -1,5 +1,5 @@
 // Compares a server's clock with this computer's, or with the time that most servers agree on.
-import type { MachineFinding, MachineFacts, Remedy } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts, Remedy } from '#shared/model/setup/setup.ts'
 import { rootRemedy, blocking, passed, warning, type RemedyTarget } from './finding.ts'
 
 /** Clock skew above this limit puts logs and events out of order. */

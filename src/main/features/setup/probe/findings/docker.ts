@@ -1,5 +1,5 @@
 // Checks that Docker is installed, running, recent enough, accessible and able to join a swarm.
-import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts } from '#shared/model/setup/setup.ts'
 import { detectIsolatedEngine } from '../machine/engineStatus.ts'
 import {
   type Inspection,
@@ -10,11 +10,11 @@ import {
   toRemedyTarget,
   warning,
 } from './finding.ts'
-import { getOsFamily } from '../../../../core/hosts/osFamily.ts'
+import { getOsFamily } from '#core/hosts/osFamily.ts'
 import { upgradeDockerRemedy, installDockerRemedy, removePodmanDockerRemedy } from './dockerPackages.ts'
 import { getDockerServiceCommands } from './dockerServiceCommands.ts'
 import { getDockerModuleCommands } from './kernelModules.ts'
-import { isVersionBelow } from '../../../../../shared/util/compareVersions.ts'
+import { isVersionBelow } from '#shared/util/compareVersions.ts'
 
 export const formatDockerVersion = ({
   docker: { version, apiVersion },

@@ -1,7 +1,7 @@
 // Installs Docker from the distribution's packages if they are recent enough, and otherwise from Docker's
 // repository. Only the Debian commands have been tested. The others follow each distribution's docs.
-import type { MachineFinding, MachineFacts, Remedy } from '../../../../../shared/model/setup/setup.ts'
-import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
+import type { MachineFinding, MachineFacts, Remedy } from '#shared/model/setup/setup.ts'
+import { getOsFamily, type OsFamily } from '#core/hosts/osFamily.ts'
 import {
   blocking,
   rootRemedy,
@@ -12,9 +12,9 @@ import {
 } from './finding.ts'
 import { getDockerServiceCommands } from './dockerServiceCommands.ts'
 import { getDockerModuleCommands } from './kernelModules.ts'
-import { isVersionBelow } from '../../../../../shared/util/compareVersions.ts'
-import { LOG_LIMIT } from '../../../../../shared/services/logLimit.ts'
-import { shellLine } from '../../../../../shared/text/shellQuote.ts'
+import { isVersionBelow } from '#shared/util/compareVersions.ts'
+import { LOG_LIMIT } from '#shared/services/logLimit.ts'
+import { shellLine } from '#shared/text/shellQuote.ts'
 
 const officialInstallCommand = 'curl -fsSL https://get.docker.com | sh'
 

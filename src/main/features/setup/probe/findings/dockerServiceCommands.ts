@@ -1,6 +1,6 @@
 // Commands that start, stop and reload the Docker service under each init system.
-import { assertNever } from '../../../../../shared/errors.ts'
-import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import { assertNever } from '#shared/errors.ts'
+import type { MachineFacts } from '#shared/model/setup/setup.ts'
 
 export interface ServiceCommands {
   readonly start: readonly string[]

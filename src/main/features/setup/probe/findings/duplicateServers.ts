@@ -1,5 +1,5 @@
 // Detects cloned servers and servers that are listed twice.
-import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts } from '#shared/model/setup/setup.ts'
 import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'
 import { getDockerServiceCommands } from './dockerServiceCommands.ts'
 

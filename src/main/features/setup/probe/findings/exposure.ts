@@ -1,5 +1,5 @@
 // Checks a server for security risks: open swarm ports, SSH password logins and an unprotected Docker API.
-import { restrictRemedyId, type MachineFinding } from '../../../../../shared/model/setup/setup.ts'
+import { restrictRemedyId, type MachineFinding } from '#shared/model/setup/setup.ts'
 import { restrictCommands } from '../../firewallPlan.ts'
 import { manualRemedy, passed, rootRemedy, toRemedyTarget, warning, type Inspection } from './finding.ts'
 

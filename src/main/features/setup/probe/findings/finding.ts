@@ -1,7 +1,7 @@
 // Helpers that create findings and remedies. A finding is the result of one check on a server. A remedy is a
 // list of commands that fixes a problem.
-import type { AppError } from '../../../../../shared/errors.ts'
-import type { MachineFinding, Remedy } from '../../../../../shared/model/setup/setup.ts'
+import type { AppError } from '#shared/errors.ts'
+import type { MachineFinding, Remedy } from '#shared/model/setup/setup.ts'
 import type { EngineStatus } from '../machine/engineStatus.ts'
 import type { MachineReading } from '../machine/inspectionResult.ts'
 

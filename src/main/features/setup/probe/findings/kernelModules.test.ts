@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { loadInspection } from '../../../../../testing/setup/inspectionFixture.ts'
+import { loadInspection } from '#testing/setup/inspectionFixture.ts'
 import { getExtraModulesCommand } from './kernelModules.ts'
 
 it('offers the extra modules only before Ubuntu 25.10', () => {

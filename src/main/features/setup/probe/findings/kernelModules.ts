@@ -1,7 +1,7 @@
 // Commands that install kernel modules which some distributions ship in a separate package.
-import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
-import { getOsFamily } from '../../../../core/hosts/osFamily.ts'
-import { isVersionBelow } from '../../../../../shared/util/compareVersions.ts'
+import type { MachineFacts } from '#shared/model/setup/setup.ts'
+import { getOsFamily } from '#core/hosts/osFamily.ts'
+import { isVersionBelow } from '#shared/util/compareVersions.ts'
 
 /** Null if the distribution has no such package. */
 export function getExtraModulesCommand({ os, kernel }: MachineFacts): string | null {

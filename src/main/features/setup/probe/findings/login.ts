@@ -1,12 +1,7 @@
 // Checks a server's SSH login, host key, operating system and root access.
-import { AppError, type ErrorCode } from '../../../../../shared/errors.ts'
-import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
-import {
-  classifySudoError,
-  findSudoReason,
-  REQUIRETTY_HINT,
-  requiresTty,
-} from '../../../../core/ssh/sudoOutput.ts'
+import { AppError, type ErrorCode } from '#shared/errors.ts'
+import type { MachineFinding, MachineFacts } from '#shared/model/setup/setup.ts'
+import { classifySudoError, findSudoReason, REQUIRETTY_HINT, requiresTty } from '#core/ssh/sudoOutput.ts'
 import { blocking, manualRemedy, passed, toRemedyTarget, warning, type Inspection } from './finding.ts'
 
 const hostKeyCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([

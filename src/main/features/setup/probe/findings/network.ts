@@ -1,5 +1,5 @@
 // Checks a server's hostname, addresses and MTU. These checks run again when servers are compared.
-import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts } from '#shared/model/setup/setup.ts'
 import { rootRemedy, blocking, manualRemedy, passed, warning, type RemedyTarget } from './finding.ts'
 
 export function hostnameFinding(

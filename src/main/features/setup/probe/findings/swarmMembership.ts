@@ -1,7 +1,7 @@
 // Checks whether a server is already in a swarm. The check runs twice: in `inspectMachine.ts`, and then in
 // `compareServers.ts`, which knows which swarm the server is meant to join.
-import { assertNever } from '../../../../../shared/errors.ts'
-import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import { assertNever } from '#shared/errors.ts'
+import type { MachineFinding, MachineFacts } from '#shared/model/setup/setup.ts'
 import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'
 
 export interface SwarmContext {

@@ -1,11 +1,11 @@
 // Reads /version and /info from a server's Docker daemon and adds the results to the server's details.
 import { z } from 'zod'
-import type { AppError } from '../../../../../shared/errors.ts'
-import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
-import { toAppError } from '../../../../core/docker/toAppError.ts'
-import { readInfo, readVersion } from '../../../../core/docker/api/system.ts'
-import { driverStatus, usesContainerdStore } from '../../../../core/hosts/dockerDisks.ts'
-import type { Host } from '../../../../core/hosts/host.ts'
+import type { AppError } from '#shared/errors.ts'
+import type { MachineFacts } from '#shared/model/setup/setup.ts'
+import { toAppError } from '#core/docker/toAppError.ts'
+import { readInfo, readVersion } from '#core/docker/api/system.ts'
+import { driverStatus, usesContainerdStore } from '#core/hosts/dockerDisks.ts'
+import type { Host } from '#core/hosts/host.ts'
 import type { MachineReading } from './inspectionResult.ts'
 
 export type EngineStatus =

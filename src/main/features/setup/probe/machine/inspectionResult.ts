@@ -1,9 +1,9 @@
 // The parsed output of the script that inspects a server. `facts` is returned by Swarmdeck's API. The other
 // fields are used only by the server checks.
-import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
-import type { DiskSpace } from '../../../../core/hosts/dockerDisks.ts'
-import type { RemoteAccess } from '../../../../core/hosts/insecureAccessCheck.ts'
-import type { LxcMode } from '../../../../core/hosts/lxcCheck.ts'
+import type { MachineFacts } from '#shared/model/setup/setup.ts'
+import type { DiskSpace } from '#core/hosts/dockerDisks.ts'
+import type { RemoteAccess } from '#core/hosts/insecureAccessCheck.ts'
+import type { LxcMode } from '#core/hosts/lxcCheck.ts'
 
 export interface MachineReading {
   /**

@@ -1,12 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { finding, type MachineFinding, type MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import { finding, type MachineFinding, type MachineFacts } from '#shared/model/setup/setup.ts'
 import type { Inspection } from '../findings/finding.ts'
-import {
-  respondingEngine,
-  failingEngine,
-  loadInspection,
-} from '../../../../../testing/setup/inspectionFixture.ts'
+import { respondingEngine, failingEngine, loadInspection } from '#testing/setup/inspectionFixture.ts'
 import { withEngine } from './engineStatus.ts'
 import { findingsOf } from './inspectMachine.ts'
 import { parseInspectionOutput } from './parseInspectionOutput.ts'

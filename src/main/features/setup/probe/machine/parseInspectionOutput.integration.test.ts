@@ -3,11 +3,11 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { machineFacts } from '../../../../../shared/model/setup/setup.ts'
+import { machineFacts } from '#shared/model/setup/setup.ts'
 import { machineScript } from './inspectMachine.ts'
 import { parseInspectionOutput } from './parseInspectionOutput.ts'
 import type { MachineReading } from './inspectionResult.ts'
-import { isLinux } from '../../../../../testing/platform/needs.ts'
+import { isLinux } from '#testing/platform/needs.ts'
 
 const read = (name: string): MachineReading =>
   parseInspectionOutput(

@@ -1,12 +1,12 @@
 // Parses the output of `machineScript`. A missing, truncated or malformed value is treated as unknown and
 // never causes an error.
 import { X509Certificate } from 'node:crypto'
-import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
-import { parseDockerDisks } from '../../../../core/hosts/dockerDisks.ts'
-import { parseRemoteAccess } from '../../../../core/hosts/insecureAccessCheck.ts'
-import { parseLxcMode } from '../../../../core/hosts/lxcCheck.ts'
-import { ScriptLines } from '../../../../core/hosts/scriptOutputLines.ts'
-import { parseAddresses } from '../../../../core/hosts/serverAddresses.ts'
+import type { MachineFacts } from '#shared/model/setup/setup.ts'
+import { parseDockerDisks } from '#core/hosts/dockerDisks.ts'
+import { parseRemoteAccess } from '#core/hosts/insecureAccessCheck.ts'
+import { parseLxcMode } from '#core/hosts/lxcCheck.ts'
+import { ScriptLines } from '#core/hosts/scriptOutputLines.ts'
+import { parseAddresses } from '#core/hosts/serverAddresses.ts'
 import type { MachineReading } from './inspectionResult.ts'
 import { parseSubnets } from './usedSubnets.ts'
 

@@ -1,9 +1,9 @@
 // Lists the IPv4 ranges that a server already uses: its addresses, routes, name servers and local Docker networks.
-import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
-import { isWithin, parseSubnet } from '../../../../../shared/network/addresses.ts'
-import type { Host } from '../../../../core/hosts/host.ts'
-import type { ScriptLines } from '../../../../core/hosts/scriptOutputLines.ts'
-import { listNetworks } from '../../../../core/state/read/networks.ts'
+import type { MachineFacts } from '#shared/model/setup/setup.ts'
+import { isWithin, parseSubnet } from '#shared/network/addresses.ts'
+import type { Host } from '#core/hosts/host.ts'
+import type { ScriptLines } from '#core/hosts/scriptOutputLines.ts'
+import { listNetworks } from '#core/state/read/networks.ts'
 
 type UsedSubnets = NonNullable<MachineFacts['subnets']>
 

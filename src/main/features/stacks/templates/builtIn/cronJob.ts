@@ -1,5 +1,5 @@
 // The container runs its own cron daemon, so the swarm needs no scheduler.
-import { pinnedImage } from '../../../../../shared/imageTags.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const cronJob = defineTemplate({

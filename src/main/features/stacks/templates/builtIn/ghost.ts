@@ -1,5 +1,5 @@
 // Ghost supports only MySQL, and reads the database password only from an environment variable.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const ghost = defineTemplate({

@@ -1,5 +1,5 @@
 // Gitea with PostgreSQL. Serves Git over HTTPS, and over SSH on a separate port.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate, isOff } from '../defineTemplate.ts'
 
 export const gitea = defineTemplate({

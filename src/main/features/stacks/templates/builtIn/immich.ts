@@ -1,5 +1,5 @@
 // Immich's search feature requires a custom PostgreSQL image.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const immich = defineTemplate({

@@ -1,5 +1,5 @@
 // The `media` volume starts empty. Users copy their media into it, or replace it with a network share.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const jellyfin = defineTemplate({

@@ -1,5 +1,5 @@
 // Matomo with MariaDB. The environment variables prefill the installer's database fields.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const matomo = defineTemplate({

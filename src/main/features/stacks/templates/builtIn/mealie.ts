@@ -1,5 +1,5 @@
 // Mealie, with its data in SQLite.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const mealie = defineTemplate({

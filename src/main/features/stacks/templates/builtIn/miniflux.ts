@@ -1,5 +1,5 @@
 // The database password must be interpolated into DATABASE_URL, so it is a variable instead of a Swarm secret.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const miniflux = defineTemplate({

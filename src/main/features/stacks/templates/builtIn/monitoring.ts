@@ -1,5 +1,5 @@
 // Prometheus and Grafana, with an exporter on every node.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const monitoring = defineTemplate({

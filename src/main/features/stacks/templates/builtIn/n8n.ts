@@ -1,5 +1,5 @@
 // n8n encrypts all saved credentials with one key, so the template stores that key as a Swarm secret.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const n8n = defineTemplate({

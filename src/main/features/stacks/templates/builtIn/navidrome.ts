@@ -1,5 +1,5 @@
 // The `music` volume starts empty. Users copy their music into it, or replace it with a network share.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const navidrome = defineTemplate({

@@ -1,5 +1,5 @@
 // Nextcloud with PostgreSQL, Redis for file locking, and a cron service for background jobs.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const nextcloud = defineTemplate({

@@ -1,4 +1,4 @@
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 const isOpen = (env: Readonly<Record<string, string>>): boolean =>

@@ -1,5 +1,5 @@
 // Paperless-ngx, with PostgreSQL and Valkey.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const paperless = defineTemplate({

@@ -1,5 +1,5 @@
 // A private, password-protected image registry. It needs a domain because Docker requires HTTPS.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const registry = defineTemplate({

@@ -1,5 +1,5 @@
 // Syncthing devices connect to each other on port 22000.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const syncthing = defineTemplate({

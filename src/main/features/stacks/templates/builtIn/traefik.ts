@@ -1,7 +1,7 @@
 // Traefik as a reverse proxy with Let's Encrypt certificates. To be served by Traefik, a service joins the
 // `traefik_public` network and sets routing labels.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { READ_TIMEOUT_ARGS, TASK_SWITCH_ARGS } from '../../../../../shared/network/proxyService.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
+import { READ_TIMEOUT_ARGS, TASK_SWITCH_ARGS } from '#shared/network/proxyService.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const traefik = defineTemplate({

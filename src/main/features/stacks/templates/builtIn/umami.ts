@@ -1,5 +1,5 @@
 // Umami with PostgreSQL. Umami reads its passwords only from environment variables.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const umami = defineTemplate({

@@ -1,5 +1,5 @@
 // Vaultwarden needs a domain because its web vault works only over HTTPS.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate, isOff } from '../defineTemplate.ts'
 
 const OPEN_NOTE =

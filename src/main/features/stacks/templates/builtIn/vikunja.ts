@@ -1,5 +1,5 @@
 // Vikunja, with PostgreSQL.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate, isOff } from '../defineTemplate.ts'
 
 export const vikunja = defineTemplate({

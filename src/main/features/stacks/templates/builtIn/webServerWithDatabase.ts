@@ -1,6 +1,6 @@
 // A starter stack with a web server and a database. The database is on an internal network, and its password
 // is stored as a Swarm secret.
-import { pinnedImage } from '../../../../../shared/imageTags.ts'
+import { pinnedImage } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const webServerWithDatabase = defineTemplate({

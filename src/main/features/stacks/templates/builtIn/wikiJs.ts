@@ -1,5 +1,5 @@
 // Wiki.js, with PostgreSQL.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const wikiJs = defineTemplate({

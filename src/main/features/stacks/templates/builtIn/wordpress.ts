@@ -1,5 +1,5 @@
 // WordPress, with MariaDB.
-import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { pinnedImage, pinnedVersion } from '#shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const wordpress = defineTemplate({
