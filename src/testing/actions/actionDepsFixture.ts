@@ -186,7 +186,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
       recordTest: unexpected('a cluster definition'),
       remove: unexpected('a cluster definition'),
     },
-    copies: {
+    storedBackups: {
       add: unexpected('a data backup to save'),
       read: unexpected('a data backup to read'),
       find: unexpected('a data backup'),

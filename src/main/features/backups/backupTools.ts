@@ -5,7 +5,7 @@ import type { Settings, SettingsRequest } from './clusterDefinitions/readSetting
 import type { RestorePlan } from './restore/restorePlan.ts'
 
 export interface BackupTools extends ActionTools {
-  readonly copies: ScopedBackups
+  readonly storedBackups: ScopedBackups
   /**
    * The cluster definitions (configuration backups) of every swarm. An action that reads or removes them must
    * set `isShared`, which requires the caller to have access to all clusters.

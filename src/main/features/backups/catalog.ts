@@ -80,7 +80,7 @@ export function openCatalog(
     recordRestore: (plan) => history.recordRestore(common.connection.id, plan),
     readSettings: (request, signal) =>
       readSettings(request, { ...common, stacks, allRules, secrets: store.secrets }, signal),
-    copies: createScopedBackups(
+    storedBackups: createScopedBackups(
       {
         store: backupStore,
         definitions,

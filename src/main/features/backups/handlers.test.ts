@@ -80,7 +80,7 @@ async function store(day: number, changes: Partial<StoredBackup> = {}): Promise<
   const backup = backupAt(`2026-01-0${day}T00:00:00.000Z`, { ...file, ...changes })
   await storage.write(`prod/uploads/${file.file}`, chunksToStream('x'))
   await storage.write(backup.path, chunksToStream(JSON.stringify(backup)))
-  await toolsOf(admin).copies.list('nas', signal)
+  await toolsOf(admin).storedBackups.list('nas', signal)
   return backup
 }
 
@@ -128,11 +128,13 @@ test.each([
 
 test('a token for one cluster cannot find, open or mark the backup of another swarm', async () => {
   const foreign = await store(1, { swarmId: 'foreign' })
-  const { copies } = toolsOf(restricted)
-  await expect(copies.find(foreign, signal)).rejects.toMatchObject({ code: 'access.denied' })
-  await expect(copies.openRepositoryOf(foreign, signal)).rejects.toMatchObject({ code: 'access.denied' })
-  await copies.recordLoad(foreign, { holds: '0 tables' })
-  expect(await toolsOf(admin).copies.find(foreign, signal)).toEqual(foreign)
+  const { storedBackups } = toolsOf(restricted)
+  await expect(storedBackups.find(foreign, signal)).rejects.toMatchObject({ code: 'access.denied' })
+  await expect(storedBackups.openRepositoryOf(foreign, signal)).rejects.toMatchObject({
+    code: 'access.denied',
+  })
+  await storedBackups.recordLoad(foreign, { holds: '0 tables' })
+  expect(await toolsOf(admin).storedBackups.find(foreign, signal)).toEqual(foreign)
 })
 
 test('accepts a size only for the swarm’s own backups, and not in a read-only cluster', async () => {
@@ -176,7 +178,7 @@ test('ends the pause of a backup that a crash interrupted', async () => {
   await expect.poll(() => paused.state, { interval: 1 }).toBe('running')
 })
 
-const upload = () => toolsOf(admin).copies.add('nas', backupAt(''), chunksToStream('data'), signal)
+const upload = () => toolsOf(admin).storedBackups.add('nas', backupAt(''), chunksToStream('data'), signal)
 const refuse = (): never => {
   throw new AppError('backup.destinationRefused', 'The request failed.')
 }
@@ -207,7 +209,7 @@ test('a missing passphrase is a problem while a rule needs it, and refuses a res
   expect(listFailures()).toMatchObject([{ text: 'The backup passphrase of nas is missing' }])
   expect(await listDestinations(admin)).toMatchObject([{ lacksPassphrase: true, rules: ['Nightly'] }])
   expect(await listDestinations(restricted)).toMatchObject([{ rules: undefined }])
-  await expect(toolsOf(admin).copies.find(backup, signal)).rejects.toThrow('No passphrase is stored')
+  await expect(toolsOf(admin).storedBackups.find(backup, signal)).rejects.toThrow('No passphrase is stored')
 })
 
 test.each([{ bytes: 3 }, { sha256: '0' }])(
@@ -215,7 +217,7 @@ test.each([{ bytes: 3 }, { sha256: '0' }])(
   async (change) => {
     const backup = await upload()
     await storage.write(backup.path, chunksToStream(JSON.stringify({ ...backup, ...change })))
-    await expect(buffer(toolsOf(admin).copies.read(backup, signal))).rejects.toMatchObject({
+    await expect(buffer(toolsOf(admin).storedBackups.read(backup, signal))).rejects.toMatchObject({
       code: 'backup.damaged',
     })
   },
@@ -225,14 +227,16 @@ test('does not take a manifest that cannot be fetched for a deleted one', async 
   await store(1)
   await storage.write('prod/uploads/2026-01-02T000000Z.json', chunksToStream(''))
   vi.spyOn(storage, 'read').mockImplementation(refuse)
-  await expect(toolsOf(admin).copies.list('nas', signal)).rejects.toThrow('The request failed')
+  await expect(toolsOf(admin).storedBackups.list('nas', signal)).rejects.toThrow('The request failed')
 })
 
 test('keeps the data of a backup whose manifest cannot be deleted', async () => {
   const { path } = await store(1)
   const remove = storage.remove.bind(storage)
   vi.spyOn(storage, 'remove').mockImplementation((paths) => (paths.includes(path) ? refuse() : remove(paths)))
-  await expect(toolsOf(admin).copies.remove('nas', [path], signal)).rejects.toThrow('The request failed')
+  await expect(toolsOf(admin).storedBackups.remove('nas', [path], signal)).rejects.toThrow(
+    'The request failed',
+  )
   expect(storage.files.size).toBe(2)
 })
 
@@ -249,7 +253,9 @@ test('does not take the file of a running backup for a leftover, however old it 
 
 test('retention keeps the new backup if another run has written a newer one', async () => {
   const [added] = [await store(1), await store(2)]
-  expect((await toolsOf(admin).copies.prune(added, { copies: 1, days: 0 }, signal)).deleted).toEqual([])
+  expect((await toolsOf(admin).storedBackups.prune(added, { copies: 1, days: 0 }, signal)).deleted).toEqual(
+    [],
+  )
 })
 
 test('warns before it deletes the backup of another swarm', async () => {

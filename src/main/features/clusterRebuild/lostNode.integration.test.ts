@@ -82,13 +82,13 @@ async function plan({ services, backups, nodes = [...live, lost], tasks = [], pa
     ),
     ...Object.entries(paths).map(([path, type]) => `1 1 0:1 / ${path} rw - ${type} source rw`),
   ]
-  const { copies, stacks } = toolsWith({})
+  const { storedBackups, stacks } = toolsWith({})
   const database = openMemoryDatabase()
   const secrets = new Secrets(database, keychain, () => {})
   const tools = toolsWith({
     clusterState: async () => sampleState({ nodes, services, tasks }),
     destinationNames: () => ['nas'],
-    copies: { ...copies, list: async () => backups, isOwn: () => true },
+    storedBackups: { ...storedBackups, list: async () => backups, isOwn: () => true },
     stacks: { ...stacks, revisions: { ...stacks.revisions, list: () => [] } },
     nodeHost: async () => fakeHost({ engine, run: (script) => ({ stdout: inspect(script).join('\n') }) }),
     rebuildJournal: () => createRebuildJournal({ database, secrets }, 'c1'),

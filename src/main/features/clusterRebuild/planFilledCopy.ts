@@ -51,7 +51,7 @@ export async function planFilledCopy({ stack, name }: ActionOf<'stack.duplicate'
   const live = await readLiveStack(engine, { stack }, signal)
   const backups = tools
     .cachedBackups()
-    .filter((each) => tools.copies.isOwn(each) && isUsable(each) && !each.withoutData)
+    .filter((each) => tools.storedBackups.isOwn(each) && isUsable(each) && !each.withoutData)
   const listNodes = ({ id }: Service) =>
     [...findRunningNodes(state.tasks, id)].flatMap((each) => state.nodes.get(each) ?? [])
   const volumes = new Map<string, CopiedVolume>()

@@ -57,7 +57,7 @@ export async function readLostNodeSource(
   const listings = await Promise.allSettled(destinations.map((name) => listBackups(name, context)))
   const backups = listings
     .flatMap((listing) => (listing.status === 'fulfilled' ? listing.value : []))
-    .filter((backup) => tools.copies.isOwn(backup))
+    .filter((backup) => tools.storedBackups.isOwn(backup))
   const unreachableDestinations = destinations.filter((_, index) => listings[index]?.status === 'rejected')
   const impact = findLostData(reference, state, backups, chosen)
   const { lost, services, data } = impact

@@ -75,12 +75,16 @@ beforeEach(() => {
 })
 
 function prepare(request: object) {
-  const { copies, definitions, stacks } = swarm.context().tools
+  const { storedBackups, definitions, stacks } = swarm.context().tools
   const context = swarm.context({
     connection: { id: `connection${connections}`, name: 'lab' },
     rebuildJournal: () => journal,
     destinationNames: () => ['nas'],
-    copies: { ...copies, list: async () => backups, isOwn: ({ swarmId }) => swarmId === 'swarm1' },
+    storedBackups: {
+      ...storedBackups,
+      list: async () => backups,
+      isOwn: ({ swarmId }) => swarmId === 'swarm1',
+    },
     definitions: { ...definitions, read: async () => definition },
     stacks: { ...stacks, revisions: { ...stacks.revisions, list: () => [] } },
     adoptCredentials: async () => {},

@@ -53,7 +53,7 @@ export async function listBackups(
   { tools, signal, isPreview }: RebuildContext,
 ): Promise<StoredBackup[]> {
   const cached = tools.cachedBackups().filter((backup) => backup.destination === destination)
-  return isPreview === true && cached.length > 0 ? cached : tools.copies.list(destination, signal)
+  return isPreview === true && cached.length > 0 ? cached : tools.storedBackups.list(destination, signal)
 }
 
 /**

@@ -27,8 +27,8 @@ async function download({ dump = { stdout: 'text' }, ls = {}, readOnly = false }
     scripts.push(script.split('\n').at(-1) ?? '')
     return script.includes('restic ls') ? { stdout: `${JSON.stringify(file)}\n`, ...ls } : dump
   }
-  const copies = {
-    ...toolsWith({}).copies,
+  const storedBackups = {
+    ...toolsWith({}).storedBackups,
     find: async () => backupAt('2026-01-01T00:00:00.000Z', { sha256: 'id' }),
     openRepositoryOf: async () => repositoryIn(new MemoryStorage()),
   }
@@ -39,7 +39,7 @@ async function download({ dump = { stdout: 'text' }, ls = {}, readOnly = false }
       settle: (_, outcome) => void audit.push(outcome),
     },
     work: new WorkTracker(),
-    tools: () => swarm.context({ copies }).tools,
+    tools: () => swarm.context({ storedBackups }).tools,
   })
   const request = { connectionId: 'c1', destination: 's3', copy: '', path: `/../${NAME}` }
   for await (const _ of handlers.download(request, context));

@@ -57,8 +57,8 @@ export function createBrowseHandlers(deps: BrowseDeps): Pick<Handlers['backups']
     const tools = deps.tools(connection, caller)
     const ref = { destination, path: copy }
     const [backup, repository] = await Promise.all([
-      tools.copies.find(ref, signal),
-      tools.copies.openRepositoryOf(ref, signal),
+      tools.storedBackups.find(ref, signal),
+      tools.storedBackups.openRepositoryOf(ref, signal),
     ])
     if (backup.kind !== 'volume')
       throw new AppError('input.invalid', 'This backup is a database dump, so it has no files to browse.', {

@@ -49,7 +49,7 @@ describe('a backup with a definition', () => {
     // Without retention, the backup reads nothing from the stored definition.
     ;(add as MockInstance).mockResolvedValue({})
     const context = swarm.context({
-      copies: { ...defaults.copies, listOwn: async () => [] },
+      storedBackups: { ...defaults.storedBackups, listOwn: async () => [] },
       readSettings: async () => definitionWith({}),
       definitions: {
         ...defaults.definitions,
@@ -164,10 +164,10 @@ describe('the test of a definition', () => {
       if (lost === 'the connection') throw new AppError('link.lost', 'The connection was lost.')
     })
     const recordTest = vi.fn<AllTools['definitions']['recordTest']>()
-    const recordLoad = vi.fn<AllTools['copies']['recordLoad']>()
+    const recordLoad = vi.fn<AllTools['storedBackups']['recordLoad']>()
     const context = swarm.context({
-      copies: {
-        ...defaults.copies,
+      storedBackups: {
+        ...defaults.storedBackups,
         recordLoad,
         list: async () => (lost === 'the list of backups' ? [] : [backup]),
       },

@@ -118,7 +118,7 @@ async function buildDefinition(
   const { swarmId, stack } = series
   const state = await tools.clusterState(signal)
   const services = swarm.services.flatMap(({ id }) => state.services.get(id) ?? [])
-  const backups = await tools.copies.listOwn(destination, signal)
+  const backups = await tools.storedBackups.listOwn(destination, signal)
   const data = findDataBackupsForDefinition({ plan, services, nodes: swarm.nodes, written, backups })
   const settings = await tools.readSettings({ swarmId, stack, swarm, state, secretValues }, signal)
   const secrets = await captureSecrets(swarm, secretValues, warn, context)
@@ -202,7 +202,7 @@ async function prune(
   try {
     const series = await tools.definitions.listSeries(added.destination, added, signal)
     const earlier = series.filter(({ path }) => path !== added.path)
-    const backups = await tools.copies.listOwn(added.destination, signal)
+    const backups = await tools.storedBackups.listOwn(added.destination, signal)
     const paths = findExpiredDefinitions(earlier, added, keep, backups, tools.caller.retryingSince).map(
       ({ path }) => path,
     )
@@ -210,7 +210,7 @@ async function prune(
     await tools.definitions.remove(added.destination, paths, signal)
     const deletions = []
     for (const backup of backups.filter(({ path }) => written.has(path)))
-      deletions.push(await tools.copies.prune(backup, keep, signal))
+      deletions.push(await tools.storedBackups.prune(backup, keep, signal))
     const count = deletions.flatMap(({ deleted }) => deleted).length
     return [
       `; deleted ${pluralize(paths.length, 'older definition')}${count === 0 ? '' : ` and ${pluralize(count, 'older backup')}`}`,

@@ -57,7 +57,7 @@ export async function predictExpiredDefinitions(
   if (series === null || (action.keep === undefined && series.ruleId === undefined)) return []
   const earlier = await context.tools.definitions.listSeries(action.destination, series, context.signal)
   const next = { createdAt: runsAt.toISOString(), missingCount: 0 }
-  const backups = await context.tools.copies.listOwn(action.destination, context.signal)
+  const backups = await context.tools.storedBackups.listOwn(action.destination, context.signal)
   const expired = findExpiredDefinitions(earlier, next, retentionPolicy.parse(action.keep ?? {}), backups)
   return expired.map(({ path, createdAt }) => ({ name: 'Cluster definition', path, createdAt }))
 }

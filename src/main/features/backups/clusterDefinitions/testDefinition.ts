@@ -30,7 +30,7 @@ async function planTest(ref: BackupRef, { tools, signal }: ActionContext<BackupT
   if (definition === null) return null
   const { items, problems } = planDefinitionData({
     definition,
-    backups: await tools.copies.list(ref.destination, signal),
+    backups: await tools.storedBackups.list(ref.destination, signal),
     pending: definition.services.flatMap((service) => (isTemporary(service) ? [] : service.name)),
   })
   const known = new Set(definition.gaps.filter(isMissing).map(({ name }) => name))
@@ -152,7 +152,7 @@ export const testDefinition = defineAction<'backup.testDefinition', BackupTools>
     }
   },
   run: async (action, context) => {
-    const { copies, definitions } = context.tools
+    const { storedBackups, definitions } = context.tools
     const plan = await planTest(action, context)
     if (plan === null) {
       await definitions.recordTest(action, null, context.signal)
@@ -164,11 +164,11 @@ export const testDefinition = defineAction<'backup.testDefinition', BackupTools>
         `backup of ${backup.name}`,
         (signal) =>
           backup.restic === undefined
-            ? copies.read(backup, signal)
+            ? storedBackups.read(backup, signal)
             : readOnNode(backup, context.tools, signal),
         (message, error) => {
           gaps.push(missingGap('data', backup.name, message, 'Back up again.'))
-          return copies.recordLoad(backup, { error })
+          return storedBackups.recordLoad(backup, { error })
         },
       ),
     )

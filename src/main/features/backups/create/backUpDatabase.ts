@@ -88,7 +88,7 @@ export async function backUpDatabase(
         whileSharesRespond(watch, signal, (watched) =>
           snapshotDump(writer, database, { ends, progress }, watched),
         )
-      return tools.copies.add(
+      return tools.storedBackups.add(
         destination,
         newBackup,
         { repository: writer.repository, createSnapshot },
@@ -103,7 +103,7 @@ export async function backUpDatabase(
   }
   return whileSharesRespond(watch, signal, async (watched) => {
     const dump = dumpDatabase(await host.engine(watched), { ...database, exec }, watched)
-    return tools.copies.add(action.destination, newBackup, progress.count(dump), watched)
+    return tools.storedBackups.add(action.destination, newBackup, progress.count(dump), watched)
   })
 }
 

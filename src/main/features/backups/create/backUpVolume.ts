@@ -231,7 +231,7 @@ async function copyFiles(
   const newBackup = { ...describeBackup(on, item, tools), ...(hostPath && { hostPath }) }
   const isInconsistent = (): boolean => guard?.isInconsistent === true
   const add = async (data: Exclude<BackupData, AsyncIterable<Uint8Array>>): Promise<VolumeBackup> => ({
-    backup: await tools.copies.add(action.destination, newBackup, { ...data, isInconsistent }, signal),
+    backup: await tools.storedBackups.add(action.destination, newBackup, { ...data, isInconsistent }, signal),
     guard,
   })
   if (context.isIncremental) {

@@ -84,8 +84,8 @@ async function consume(data: BackupData): Promise<Files> {
 }
 
 function backUp(changes: Partial<BackupAction> = {}, tools: Partial<AllTools> = {}) {
-  const copies: ScopedBackups = {
-    ...toolsWith({}).copies,
+  const storedBackups: ScopedBackups = {
+    ...toolsWith({}).storedBackups,
     isIncremental: () => isIncremental,
     chooseRepository: async () => 'repo-1',
     openRepository: async () => repositoryIn(new MemoryStorage()),
@@ -100,7 +100,7 @@ function backUp(changes: Partial<BackupAction> = {}, tools: Partial<AllTools> = 
     },
   }
   const action = { kind: 'backup.create', destination: 'nas', sources: [], meanwhile: 'pause' } as const
-  const context = swarm.context({ copies, ...tools })
+  const context = swarm.context({ storedBackups, ...tools })
   return swarm.run(() => createBackups({ ...action, sources: [], ...changes }, context))
 }
 
@@ -258,11 +258,11 @@ test.each([
       aborted.throwIfAborted()
       return backupAt('2026-01-01T00:00:00.000Z', backup)
     })
-    const copies = { ...toolsWith({}).copies, add, prune, listWrittenSince: () => [] }
+    const storedBackups = { ...toolsWith({}).storedBackups, add, prune, listWrittenSince: () => [] }
     const caller = { ...RULE.caller, ruleId: `slow-${meanwhile}` }
     const retry = { ...caller, retryingSince: new Date().toISOString() }
     for (const each of [caller, retry])
-      expect(await backUp({ meanwhile }, { copies, caller: each })).toMatch(result)
+      expect(await backUp({ meanwhile }, { storedBackups, caller: each })).toMatch(result)
     expect([add.mock.calls.length, listStates()]).toEqual([copyCount, ['db running']])
   },
 )
@@ -340,7 +340,7 @@ test('ends the pause if the destination stops reading', async () => {
     if ('zstd' in data) await data.zstd[Symbol.asyncIterator]().next()
     return fail('backup.destinationFull')()
   }
-  await backUp({}, { copies: { ...toolsWith({}).copies, add } })
+  await backUp({}, { storedBackups: { ...toolsWith({}).storedBackups, add } })
   expect([reads, listStates()]).toEqual([[['web.1 paused']], ['web.1 running']])
 })
 
@@ -545,7 +545,7 @@ test('ends a dump if the database’s share stops responding', async () => {
   swarm.addService('db', [`data:${PGDATA}`], POSTGRES)
   node.onExec = ({ script }) => ({ stdout: script === PGDATA ? 'dead\n' : '' })
   const add: ScopedBackups['add'] = (...[, , , watched]) => once(watched, 'abort').then(fail('cancelled'))
-  expect(await backUp({}, { copies: { ...toolsWith({}).copies, add } })).toMatch(
+  expect(await backUp({}, { storedBackups: { ...toolsWith({}).storedBackups, add } })).toMatch(
     /^failed: The share of db on node1/,
   )
 })
@@ -612,7 +612,7 @@ describe('a retry', () => {
 test('records that a Redis without a volume is a cache', async () => {
   swarm.addService('redis', [], { image: 'redis:7' })
   const add = vi.fn<ScopedBackups['add']>(fail('backup.destinationFull'))
-  await backUp({}, { copies: { ...toolsWith({}).copies, add } })
+  await backUp({}, { storedBackups: { ...toolsWith({}).storedBackups, add } })
   expect(add.mock.calls[0]?.[1]).toMatchObject({ kind: 'redis', cache: true })
 })
 

@@ -67,7 +67,7 @@ export async function createBackups(
   const shared: Omit<BackupContext, 'steps'> = {
     action,
     tools,
-    isIncremental: tools.copies.isIncremental(action.destination),
+    isIncremental: tools.storedBackups.isIncremental(action.destination),
     onPaused: (volume, { nodeId, hostname }, containers) => {
       const text = `Containers that use ${volume} may still be paused. To unpause them, run this command on ${hostname}: ${unpauseCommand(containers)}`
       if (containers.length === 0) unpauseCommands.delete(`${nodeId} ${volume}`)
@@ -236,7 +236,7 @@ async function* backUp(
   const startedAt = new Date().toISOString()
   // If only the restart of its services failed, another copy would stop them again.
   const isStored = (): boolean =>
-    context.tools.copies
+    context.tools.storedBackups
       .listWrittenSince(context.action.destination, startedAt)
       .some(({ dataId }) => dataId === dataIdOf(item.data))
   let hasStarted = false

@@ -231,12 +231,12 @@ async function describeDestination(
   const { tools, signal } = context
   const dataIds = dataIdsOf(items)
   try {
-    const backups = await tools.copies.listOwn(destination, signal)
+    const backups = await tools.storedBackups.listOwn(destination, signal)
     const newest = new Map(backups.toReversed().map((backup) => [dataIdOfBackup(backup), backup]))
     const deleted = await predictDeletions(dataIds, action, context)
     const previous = dataIds.map((id) => newest.get(id))
     return [
-      describeUpload(destination, previous, tools.copies.isIncremental(destination)),
+      describeUpload(destination, previous, tools.storedBackups.isIncremental(destination)),
       describeDeletions(deleted),
     ]
   } catch (error) {
@@ -280,7 +280,7 @@ async function predictDeletions(
   const definitions = await predictExpiredDefinitions(action, context, runsAt)
   const paths = definitions.map(({ path }) => path)
   return [
-    ...(await context.tools.copies.wouldDelete(destination, dataIds, keep, context.signal, paths)),
+    ...(await context.tools.storedBackups.wouldDelete(destination, dataIds, keep, context.signal, paths)),
     ...definitions,
   ]
 }

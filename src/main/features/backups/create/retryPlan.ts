@@ -33,7 +33,7 @@ export function recordFailure(
 export function findKnownResult(
   item: BackupItem,
   { destination }: BackupAction,
-  { caller: { ruleId, retryingSince }, copies }: BackupTools,
+  { caller: { ruleId, retryingSince }, storedBackups }: BackupTools,
 ): StoredBackup | AppError | undefined {
   if (item.kind === 'missing') return item.error
   // Fail a scheduled backup of a volume that the service no longer uses. Otherwise the rule would report
@@ -42,7 +42,7 @@ export function findKnownResult(
   if (retryingSince === undefined) return undefined
   const slow = slowCopies.get(`${ruleId} ${dataIdOf(item.data)}`)
   if (slow !== undefined && slow.at >= retryingSince) return slow.error
-  const written = copies
+  const written = storedBackups
     .listWrittenSince(destination, retryingSince)
     .filter((backup) => dataIdOfBackup(backup) === dataIdOf(item.data))
   if (written.some(isSound) || written.length < MAX_FAULTY_BACKUPS) return written.find(isSound)

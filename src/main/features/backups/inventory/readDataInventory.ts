@@ -197,6 +197,6 @@ async function planFromSpecs(
   if (!plan.items.some((item) => item.kind === 'volume' && item.isUnused)) return plan
   // Earlier backups show which service an unused volume belonged to. Ignore destination errors here, because
   // writing the backup reports them later.
-  const earlier = await tools.copies.listOwn(action.destination, signal).catch(() => [])
+  const earlier = await tools.storedBackups.listOwn(action.destination, signal).catch(() => [])
   return planBackup(inventory, action, earlier)
 }

@@ -22,7 +22,7 @@ async function getRemovalWarnings(
 ): Promise<Consequence[]> {
   const paths = new Set(copies.flatMap((each) => (each.destination === destination ? each.copy : [])))
   try {
-    const stored = await tools.copies.list(destination, signal)
+    const stored = await tools.storedBackups.list(destination, signal)
     const lastFull = [...Map.groupBy(stored, seriesIdOf).values()]
       .flatMap((series) => [...findProtectedBackups(series)])
       .filter(({ path }) => paths.has(path))
@@ -30,7 +30,7 @@ async function getRemovalWarnings(
       ? await tools.definitions.list(destination, signal)
       : []
     const foreign = [...stored, ...definitions].filter(
-      (copy) => paths.has(copy.path) && !tools.copies.isOwn(copy),
+      (copy) => paths.has(copy.path) && !tools.storedBackups.isOwn(copy),
     )
     return [
       ...[...new Set(lastFull.map(({ name }) => name))].map((name) =>
@@ -105,7 +105,7 @@ export async function removeBackups(
         const paths = copies.map(({ copy }) => copy)
         await tools.definitions.remove(destination, paths.filter(isDefinitionPath), signal)
         const dataPaths = paths.filter((path) => !isDefinitionPath(path))
-        const { notes } = await tools.copies.remove(destination, dataPaths, signal)
+        const { notes } = await tools.storedBackups.remove(destination, dataPaths, signal)
         return { state: 'done', detail: ['Removed', ...notes].join('; ') } as const
       },
     }),

@@ -134,7 +134,7 @@ test('the weekly test of a MySQL database that was always empty finds no drop', 
 test('a failed restore test fails the backup and prevents deletion of older backups', async () => {
   const copy = backupAt(timeOf(1), { kind: 'postgres', ruleId: 'a' })
   const prune = vi.fn<ScopedBackups['prune']>(async () => ({ deleted: [], notes: [] }))
-  const tools = toolsWith({ copies: { ...toolsWith({}).copies, prune } })
+  const tools = toolsWith({ storedBackups: { ...toolsWith({}).storedBackups, prune } })
   const steps = {
     engine: () => Promise.reject(new AppError('link.lost', 'The connection was lost.')),
     state: () => emptyClusterState({ state: 'idle' }),

@@ -24,7 +24,7 @@ export async function* testAndPruneBackups(
   const notes: string[] = []
   if (backup.onlyDatabase !== undefined)
     notes.push(`only the database ${backup.onlyDatabase}, because the root password is unknown`)
-  if (isTestDue(backup, tools.copies.seriesOf(backup), options)) {
+  if (isTestDue(backup, tools.storedBackups.seriesOf(backup), options)) {
     try {
       const engine = await steps.engine(signal)
       const plan = await planTest({ destination, copy: path, name }, { engine, tools, signal })
@@ -40,17 +40,17 @@ export async function* testAndPruneBackups(
   if (backup.withoutData === true)
     notes.push('the service runs without its data, so its earlier backups are kept')
   else if (backup.empty === true) notes.push('the backup is empty')
-  else if (findSizeDrops(tools.copies.seriesOf(backup)).some(({ small }) => small.path === path))
+  else if (findSizeDrops(tools.storedBackups.seriesOf(backup)).some(({ small }) => small.path === path))
     notes.push('much smaller than the previous backup')
   try {
-    const { deleted, notes: spaceNotes } = await tools.copies.prune(backup, options.keep, signal)
+    const { deleted, notes: spaceNotes } = await tools.storedBackups.prune(backup, options.keep, signal)
     if (deleted.length > 0) notes.push(`deleted ${pluralize(deleted.length, 'older backup')}`, ...spaceNotes)
   } catch (error) {
     if (!(error instanceof AppError) && !signal.aborted) throw error
     // A pruning error does not fail the backup. The next run deletes the remaining expired backups.
     notes.push(`older backups were not deleted${error instanceof AppError ? `: ${error.message}` : ''}`)
   }
-  const damaged = tools.copies.seriesOf(backup).filter(isDamaged)
+  const damaged = tools.storedBackups.seriesOf(backup).filter(isDamaged)
   if (damaged.length > 0)
     notes.push(`${pluralize(damaged.length, 'older backup is', 'older backups are')} damaged`)
   return notes

@@ -30,8 +30,8 @@ function setUp(changes: Partial<StoredBackup>) {
     yield await toTar({ file: 'restored' })
     if (backup.sha256 === '') throw new AppError('backup.damaged', 'The file is damaged.')
   }
-  const copies = { ...toolsWith({}).copies, find: async () => backup, read, recordLoad, prune }
-  return { backup, context: swarm.context({ copies }) }
+  const storedBackups = { ...toolsWith({}).storedBackups, find: async () => backup, read, recordLoad, prune }
+  return { backup, context: swarm.context({ storedBackups }) }
 }
 
 test.each([

@@ -27,7 +27,7 @@ export async function planTest(
   const backup =
     path === 'newest'
       ? await findNewestBackup(destination, name, { tools, signal })
-      : await tools.copies.find({ destination, path }, signal)
+      : await tools.storedBackups.find({ destination, path }, signal)
   const service = [...state.services.values()].find((each) => each.name === backup.service)
   const server =
     backup.kind === 'volume'
@@ -41,7 +41,9 @@ async function findNewestBackup(
   name: string,
   { tools, signal }: Pick<ActionContext<BackupTools>, 'tools' | 'signal'>,
 ): Promise<StoredBackup> {
-  const found = (await tools.copies.listOwn(destination, signal)).find((backup) => backup.name === name)
+  const found = (await tools.storedBackups.listOwn(destination, signal)).find(
+    (backup) => backup.name === name,
+  )
   if (found !== undefined) return found
   throw new AppError('backup.notFound', `There is no backup of ${name} at ${destination}.`)
 }
@@ -93,10 +95,10 @@ export async function* runTest(
       (guarded) => loadBackup(host, plan, null, tools, guarded),
       signal,
     )
-    await tools.copies.recordLoad(plan.backup, { holds: summary })
+    await tools.storedBackups.recordLoad(plan.backup, { holds: summary })
     return summary
   } catch (error) {
-    if (!signal.aborted) await tools.copies.recordLoad(plan.backup, { error })
+    if (!signal.aborted) await tools.storedBackups.recordLoad(plan.backup, { error })
     throw error
   }
 }

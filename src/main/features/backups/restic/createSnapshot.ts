@@ -43,8 +43,9 @@ export async function withSnapshotWriter<T>(
     await using container = await ResticContainer.start(options, signal)
     return await work({ container, repository: checked })
   }
-  const open = (path: string): Promise<Repository> => tools.copies.openRepository(destination, path, signal)
-  const opening = tools.copies.chooseRepository(destination, backup, signal).then(open)
+  const open = (path: string): Promise<Repository> =>
+    tools.storedBackups.openRepository(destination, path, signal)
+  const opening = tools.storedBackups.chooseRepository(destination, backup, signal).then(open)
   opening.catch(() => {})
   setStatus(`Starting restic on ${node.hostname}`)
   await using container = await ResticContainer.start(options, signal)

@@ -37,7 +37,8 @@ async function exclusively<T>(
 export async function prepareRepository(
   container: Runner,
   first: Repository,
-  tools: ResticTools & Pick<BackupTools, 'copies'> & { readonly open: (path: string) => Promise<Repository> },
+  tools: ResticTools &
+    Pick<BackupTools, 'storedBackups'> & { readonly open: (path: string) => Promise<Repository> },
   signal: AbortSignal,
 ): Promise<Repository> {
   let repository = first
@@ -47,7 +48,7 @@ export async function prepareRepository(
       await removeDeadLocks(container, current, tools, signal)
       return current
     }
-    await tools.copies.recordDamage(current, signal)
+    await tools.storedBackups.recordDamage(current, signal)
     repository = await tools.open(nextRepository(current.path))
   }
   throw new AppError('backup.damaged', `Several repositories at ${first.destination} are damaged.`, {

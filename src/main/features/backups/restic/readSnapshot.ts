@@ -11,7 +11,7 @@ import { contentPath } from './repository.ts'
 import { ResticContainer, type ResticOptions } from './resticContainer.ts'
 
 export interface ReadOptions extends Omit<ResticOptions, 'tools'> {
-  readonly tools: Pick<BackupTools, 'copies' | 'logins' | 'nodeHost'>
+  readonly tools: Pick<BackupTools, 'storedBackups' | 'logins' | 'nodeHost'>
   readonly backup: StoredBackup
 }
 
@@ -30,7 +30,7 @@ async function runReader(
   signal: AbortSignal,
   onLine?: (line: string) => void,
 ): Promise<void> {
-  const repository = await options.tools.copies.openRepositoryOf(options.backup, signal)
+  const repository = await options.tools.storedBackups.openRepositoryOf(options.backup, signal)
   await using container = await ResticContainer.start(options, signal)
   await removeDeadLocks(container, repository, options.tools, signal)
   const result = await container.run(repository, script, signal, onLine)
@@ -105,7 +105,7 @@ export async function restoreFiles(
 export function openDump(options: ReadOptions, signal: AbortSignal): Dump {
   const { backup, tools } = options
   async function* read(): AsyncGenerator<Uint8Array> {
-    const repository = await tools.copies.openRepositoryOf(backup, signal)
+    const repository = await tools.storedBackups.openRepositoryOf(backup, signal)
     await using container = await ResticContainer.start(options, signal)
     await removeDeadLocks(container, repository, tools, signal)
     yield* container.stream(repository, dumpCommand(backup), signal)

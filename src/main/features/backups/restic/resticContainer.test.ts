@@ -40,7 +40,7 @@ let tools: AllTools
 let results: Record<string, ExecOutput>
 /** The scripts that ran in restic's container. */
 let scripts: string[]
-const recordDamage = vi.fn<AllTools['copies']['recordDamage']>()
+const recordDamage = vi.fn<AllTools['storedBackups']['recordDamage']>()
 beforeEach(() => {
   swarm = new FakeDataSwarm()
   storage = new MemoryStorage()
@@ -51,14 +51,14 @@ beforeEach(() => {
     scripts.push(script.replace(/^.*"\$@"; }\n/s, ''))
     return Object.entries(results).find(([command]) => script.includes(`restic ${command}`))?.[1] ?? {}
   }
-  const copies: AllTools['copies'] = {
-    ...toolsWith({}).copies,
+  const storedBackups: AllTools['storedBackups'] = {
+    ...toolsWith({}).storedBackups,
     chooseRepository: async () => 'repo-1',
     openRepository: async (_, path) => repositoryIn(storage, path),
     openRepositoryOf: async () => repositoryIn(storage),
     recordDamage,
   }
-  tools = swarm.context({ copies }).tools
+  tools = swarm.context({ storedBackups }).tools
 })
 
 async function withContainer<T>(work: (container: ResticContainer) => Promise<T>): Promise<T> {

@@ -288,7 +288,7 @@ describe('damage', () => {
         toResticError(failure, { destination: 's3', node: 'node1' }),
     }
     const open = (each: string) => store.openRepository('s3', each, signal)
-    const tools = { ...toolsWith({ copies: backupsFor() }), open }
+    const tools = { ...toolsWith({ storedBackups: backupsFor() }), open }
     const prepared = await prepareRepository(container, await open(path), tools, signal)
     expect([listMarks(), prepared.path === path]).toEqual([[mark], mark === 'none'])
   })

@@ -62,7 +62,7 @@ export interface LoadResult {
   readonly expected: readonly ExpectedFile[]
 }
 
-type LoadTools = Pick<BackupTools, 'copies' | 'logins' | 'nodeHost'>
+type LoadTools = Pick<BackupTools, 'storedBackups' | 'logins' | 'nodeHost'>
 
 /**
  * Loads a backup into `target`. For a restore test, `target` is null and the loaded data is discarded. Errors
@@ -75,7 +75,7 @@ export async function* loadBackup(
   tools: LoadTools,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, LoadResult> {
-  const { copies, logins } = tools
+  const { storedBackups, logins } = tools
   const snapshot: ReadOptions | null = backup.restic === undefined ? null : { backup, node, tools }
   const describeFiles = (count: number): string =>
     `${pluralize(count, 'file')}, ${formatPreciseBytes(backup.bytes)}`
@@ -97,7 +97,7 @@ export async function* loadBackup(
         }
         const dump =
           snapshot === null
-            ? { data: progress.count(copies.read(backup, signal)), bytes: backup.bytes }
+            ? { data: progress.count(storedBackups.read(backup, signal)), bytes: backup.bytes }
             : openDump(snapshot, signal)
         if (server === null) {
           const files: ArchiveSummary = { count: 0, samples: new Map() }

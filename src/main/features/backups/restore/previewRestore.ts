@@ -186,9 +186,9 @@ function checkRestoreSpace(
 }
 
 /** Warns if the user may have selected the wrong backup. */
-function getSourceWarnings({ backup, from }: RestorePlan, { copies }: BackupTools): Consequence[] {
+function getSourceWarnings({ backup, from }: RestorePlan, { storedBackups }: BackupTools): Consequence[] {
   const warnings: Consequence[] = []
-  if (!copies.isOwn(backup))
+  if (!storedBackups.isOwn(backup))
     warnings.push(
       consequence(
         'warn',

@@ -70,7 +70,12 @@ function createContext() {
     afterRead()
   }
   return swarm.context({
-    copies: { ...toolsWith({}).copies, find: async () => backup, read, recordLoad: async () => {} },
+    storedBackups: {
+      ...toolsWith({}).storedBackups,
+      find: async () => backup,
+      read,
+      recordLoad: async () => {},
+    },
   })
 }
 

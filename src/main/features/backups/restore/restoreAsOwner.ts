@@ -80,7 +80,7 @@ async function findBackupUser(
   const findFile = () => [...distinct.values()].find(({ isFolder }) => !isFolder)
   if (backup.restic !== undefined) await listEntries(source, onEntry, signal)
   else
-    for await (const _ of toPortableTar(tools.copies.read(backup, signal), onEntry))
+    for await (const _ of toPortableTar(tools.storedBackups.read(backup, signal), onEntry))
       if (findFile() !== undefined) break
   const first = findFile() ?? distinct.values().next().value
   if (first === undefined) return null

@@ -105,7 +105,7 @@ function context() {
   const tools = toolsWith({
     clusterState: async () => state,
     nodeHost: async () => host,
-    copies: { ...defaults.copies, recordLoad: async () => {} },
+    storedBackups: { ...defaults.storedBackups, recordLoad: async () => {} },
     replicaJournal: scaled.recording(defaults.replicaJournal),
   })
   return { engine: fake.engine, tools, signal }

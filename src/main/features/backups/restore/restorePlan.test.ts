@@ -44,8 +44,8 @@ describe('the plan of a restore', { tags: 'posix' }, () => {
 
   function prepare(tools: Partial<AllTools> = {}, isOwn = true) {
     const action = { kind: 'backup.restore', destination: '', copy: '', name: '', stackFile: false } as const
-    const copies = { ...toolsWith({}).copies, find: async () => backup, isOwn: () => isOwn }
-    return [{ ...action, into }, swarm.context({ copies, ...tools })] as const
+    const storedBackups = { ...toolsWith({}).storedBackups, find: async () => backup, isOwn: () => isOwn }
+    return [{ ...action, into }, swarm.context({ storedBackups, ...tools })] as const
   }
   const plan = () => planRestore(...prepare())
   const listStopped = async () => (await plan()).users.map(({ name }) => name)

@@ -106,7 +106,7 @@ export async function planRestore(
 ): Promise<RestorePlan> {
   const { engine, tools, signal } = actionContext
   const state = await tools.clusterState(signal)
-  const backup = await tools.copies.find({ destination, path }, signal)
+  const backup = await tools.storedBackups.find({ destination, path }, signal)
   const context = { ...actionContext, state, mounts: await readDataMounts(engine, signal) }
   const service = [...state.services.values()].find(({ name }) => name === backup.service)
   const server =

@@ -48,8 +48,8 @@ function createContext(overrides: Partial<AllTools> = {}) {
     yield await toTar(archive)
     afterRead()
   }
-  const copies = { ...toolsWith({}).copies, find: async () => backup, read, recordLoad }
-  return swarm.context({ copies, ...overrides })
+  const storedBackups = { ...toolsWith({}).storedBackups, find: async () => backup, read, recordLoad }
+  return swarm.context({ storedBackups, ...overrides })
 }
 
 function restore(into: RestoreAction['into'] = { kind: 'inPlace' }, tools = {}, stop = signal) {

@@ -147,7 +147,7 @@ export class VolumeRestore {
 
   async *#load(manager: GetManager, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     const { backup, node, volume, hostPath, server, database, isInPlace } = this.#plan
-    const { copies } = this.#tools
+    const { storedBackups } = this.#tools
     const host = await this.#tools.nodeHost(node.id, signal)
     const staging = await this.#prepare(host, signal)
     // For a share or host path, files go directly to the hidden staging folder. A database dump is first loaded
@@ -163,7 +163,7 @@ export class VolumeRestore {
       if (staging !== null && isUpload) await this.#becomeOwner(host, staging, signal)
       loaded = yield* loadBackup(host, this.#plan, { ...target, owner: this.#owner }, this.#tools, signal)
     } catch (error) {
-      if (!signal.aborted) await copies.recordLoad(backup, { error })
+      if (!signal.aborted) await storedBackups.recordLoad(backup, { error })
       throw error
     }
     const { summary, expected } = loaded
@@ -188,7 +188,7 @@ export class VolumeRestore {
         ? { volume: target.volume, folder: '' }
         : { ...inFolder, folder: posix.join(inFolder.folder, 'volume') }
     await this.#verify(host, location, expected, signal)
-    await copies.recordLoad(backup, { holds: summary })
+    await storedBackups.recordLoad(backup, { holds: summary })
     if (staging !== null && this.#owner !== undefined)
       await assertMovable(this.#owner, { ...staging, keep: hostPath?.keep }, signal)
     if (!isInPlace) {
