@@ -6,7 +6,7 @@ import { DATA_STORES, findDataStore, type DataStore } from './dataStores.ts'
 import { versionOf } from './databaseEngines.ts'
 import type { DatabaseKind, DatabaseStorage } from '../model/data/databaseStorage.ts'
 import { RUN_ONCE_LABEL, BEFORE_LABEL } from '../model/swarm/service.ts'
-import { cleanPath, cleanSource, isWithin } from '../storage/hostPaths.ts'
+import { cleanPath, cleanSource, isInFolder } from '../storage/hostPaths.ts'
 
 /**
  * A label that controls how a volume or service is backed up:
@@ -114,7 +114,7 @@ export function dataLayout(kind: DatabaseKind, settings: ServerSettings): DataLa
   if (kind === 'redis')
     return layout(optionValue(words, '--dir') ?? variableValue(env, 'REDIS_DATA_DIR'), '/data')
   const configured = optionValue(words, '-D', '--data-directory') ?? variableValue(env, 'PGDATA')
-  if (nameOf(image) === 'timescaledb-ha' || targets.some((target) => isWithin(target, '/home/postgres')))
+  if (nameOf(image) === 'timescaledb-ha' || targets.some((target) => isInFolder(target, '/home/postgres')))
     return layout(configured, '/home/postgres/pgdata/data', [])
   const major = postgresMajor(settings)
   return major < 18
@@ -123,7 +123,7 @@ export function dataLayout(kind: DatabaseKind, settings: ServerSettings): DataLa
 }
 
 const isBitnami = ({ image, targets }: ServerSettings): boolean =>
-  /(?:^|\/)bitnami\w*\//.test(image) || targets.some((target) => isWithin(target, '/bitnami'))
+  /(?:^|\/)bitnami\w*\//.test(image) || targets.some((target) => isInFolder(target, '/bitnami'))
 
 /**
  * Returns the major version of PostgreSQL. If the version is unknown, it is inferred from the mounts. A mount
@@ -148,7 +148,7 @@ export const findContainingMount = <T extends { readonly target: string }>(
   mounts: readonly T[],
 ): T | undefined =>
   mounts
-    .filter(({ target }) => isWithin(folder, target))
+    .filter(({ target }) => isInFolder(folder, target))
     .toSorted((a, b) => b.target.length - a.target.length)[0]
 
 /** Matches a mount target or an argument. */

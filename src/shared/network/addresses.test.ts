@@ -5,7 +5,7 @@ import {
   isLanAddress,
   isLoopbackOrUnspecified,
   isNonPublicAddress,
-  isWithin,
+  isInSubnet,
   overlap,
   parseSubnet,
 } from './addresses.ts'
@@ -20,10 +20,10 @@ test.each(['1.2.3', '167772161', '0xa.0.0.1', '010.0.0.1', '10.0.0.256', 'fe80::
 
 test('subnets never overlap across IP versions, and contain nothing beyond their range', () => {
   expect(overlap('0.0.0.0/0', '::/0')).toBe(false)
-  expect(isWithin('10.0.0.1', '::/0')).toBe(false)
-  expect(isWithin('10.0.0.255', '10.0.0.0/24')).toBe(true)
-  expect(isWithin('10.0.1.0', '10.0.0.0/24')).toBe(false)
-  expect(isWithin('10.0.0.0/23', '10.0.0.0/24')).toBe(false)
+  expect(isInSubnet('10.0.0.1', '::/0')).toBe(false)
+  expect(isInSubnet('10.0.0.255', '10.0.0.0/24')).toBe(true)
+  expect(isInSubnet('10.0.1.0', '10.0.0.0/24')).toBe(false)
+  expect(isInSubnet('10.0.0.0/23', '10.0.0.0/24')).toBe(false)
 })
 
 test('finds the network address, also if the address is abbreviated', () => {

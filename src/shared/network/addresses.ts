@@ -43,7 +43,7 @@ export const isNetworkAddress = (text: string): boolean =>
   parseAddress(text.split('/', 1)[0] ?? '')?.toString() === getNetworkAddress(text)
 
 /** Whether a subnet contains an address or an entire range. */
-export function isWithin(text: string, subnet: string): boolean {
+export function isInSubnet(text: string, subnet: string): boolean {
   const outer = parseSubnet(subnet)
   const inner = parseSubnet(text.includes('/') ? text : `${text.trim()}/${text.includes(':') ? 128 : 32}`)
   if (outer === null || inner?.version !== outer.version) return false

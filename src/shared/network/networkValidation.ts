@@ -1,5 +1,5 @@
 // Validates a new network field by field before it is sent to Docker.
-import { isAddress, isNetworkAddress, isWithin, overlap, parseSubnet } from './addresses.ts'
+import { isAddress, isNetworkAddress, isInSubnet, overlap, parseSubnet } from './addresses.ts'
 
 export interface SubnetInput {
   readonly subnet: string
@@ -58,10 +58,10 @@ export function validateSubnets(
       ...(gateway && !isAddress(gateway)
         ? [problem('gateway', 'Enter a single address, such as 10.20.0.1.')]
         : []),
-      ...(gateway && isAddress(gateway) && !isWithin(gateway, subnet)
+      ...(gateway && isAddress(gateway) && !isInSubnet(gateway, subnet)
         ? [problem('gateway', `The gateway must be within ${subnet}.`)]
         : []),
-      ...(ipRange && (parseSubnet(ipRange) === null || !isWithin(ipRange, subnet))
+      ...(ipRange && (parseSubnet(ipRange) === null || !isInSubnet(ipRange, subnet))
         ? [problem('ipRange', `Enter a range within ${subnet}, such as ${subnet.split('/')[0] ?? ''}/28.`)]
         : []),
     ]
@@ -76,7 +76,7 @@ export function findNodeSubnetConflict(
   subnet: string,
   nodes: ReadonlyArray<{ readonly hostname: string; readonly address: string }>,
 ): string | null {
-  const first = nodes.find(({ address }) => isAddress(address) && isWithin(address, subnet))
+  const first = nodes.find(({ address }) => isAddress(address) && isInSubnet(address, subnet))
   if (first === undefined) return null
   return `${subnet} overlaps the nodes’ own network: ${first.hostname} has the address ${first.address}. Containers that use this subnet would not be able to reach hosts in that range.`
 }

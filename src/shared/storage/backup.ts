@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { Volume } from '../model/data/volume.ts'
 import { reference } from '../model/reference.ts'
-import { isHostPath, isWithin } from './hostPaths.ts'
+import { isHostPath, isInFolder } from './hostPaths.ts'
 
 /** Databases are dumped with their own tools, and volumes are copied as files. `mysql` includes MariaDB. */
 export const dataKind = z.enum(['volume', 'postgres', 'mysql', 'mongodb', 'redis'])
@@ -82,7 +82,8 @@ export const isLeftOut = (
   { excluded, kind, name, hostPath }: ClusterData,
   exclude: readonly string[],
 ): boolean =>
-  excluded || (kind === 'volume' && exclude.some((each) => each === name || isWithin(hostPath ?? name, each)))
+  excluded ||
+  (kind === 'volume' && exclude.some((each) => each === name || isInFolder(hostPath ?? name, each)))
 
 /** Whether a backup without a list of sources includes this type of data. */
 export const includesType = (

@@ -1,5 +1,5 @@
 // Decides whether a mount holds data, and whether that data stays behind if a task moves to another node.
-import { boundFolderOf, cleanPath, isHostPath, isWithin } from './hostPaths.ts'
+import { boundFolderOf, cleanPath, isHostPath, isInFolder } from './hostPaths.ts'
 import { volumeKind } from './shareOptions.ts'
 
 /**
@@ -85,7 +85,7 @@ const SYSTEM_PATHS = [
 
 export const isSystemPath = (path: string): boolean =>
   /\.sock(?:et)?$|^\/(?:home|tmp|var\/tmp)$|^\/home\/[^/]+\/\.ssh(?:\/|$)/.test(path) ||
-  SYSTEM_PATHS.some((system) => isWithin(path, system) || isWithin(system, path))
+  SYSTEM_PATHS.some((system) => isInFolder(path, system) || isInFolder(system, path))
 
 /** A folder that a service keeps its logs in. It is a system path, but a restore may create it empty. */
 export const isLogFolder = (path: string): boolean => path.startsWith('/var/log/')

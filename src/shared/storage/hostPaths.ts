@@ -17,7 +17,7 @@ export function cleanPath(path: string): string {
 export const cleanSource = (source: string): string => (isHostPath(source) ? cleanPath(source) : source)
 
 /** Whether `path` is `folder` or lies inside it. Both must be clean. A volume name is only within itself. */
-export const isWithin = (path: string, folder: string): boolean =>
+export const isInFolder = (path: string, folder: string): boolean =>
   path === folder || path.startsWith(folder === '/' ? '/' : `${folder}/`)
 
 /** The host folder of a volume with the options `o=bind,device=PATH`. Null for any other volume. */

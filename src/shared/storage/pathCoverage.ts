@@ -2,7 +2,7 @@
 // and moves all use this rule. Docker follows the links in a mount's path, but a copy saves a link as a link.
 import type { BackupManifest } from './backup.ts'
 import type { HostPathInfo } from './classifyMount.ts'
-import { cleanPath, isWithin } from './hostPaths.ts'
+import { cleanPath, isInFolder } from './hostPaths.ts'
 
 export interface ResolvedPath {
   readonly path: string
@@ -24,10 +24,10 @@ interface Coverage {
 
 export function findCoverage({ path, realPath }: ResolvedPath, copy: FolderCopy): Coverage {
   const none = { dataPath: null, isCovered: false }
-  if (realPath === null || copy.realPath === null || !isWithin(realPath, copy.realPath)) return none
+  if (realPath === null || copy.realPath === null || !isInFolder(realPath, copy.realPath)) return none
   const dataPath = cleanPath(`${copy.path}/${realPath.slice(copy.realPath.length)}`)
-  if (copy.omitted?.some((each) => isWithin(dataPath, each))) return none
-  return { dataPath, isCovered: isWithin(path, copy.path) }
+  if (copy.omitted?.some((each) => isInFolder(dataPath, each))) return none
+  return { dataPath, isCovered: isInFolder(path, copy.path) }
 }
 
 /** A missing path counts as unknown, because it may be a link to a disk that is not mounted. */

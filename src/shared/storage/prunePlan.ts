@@ -122,7 +122,7 @@ export function planSpace(
     )
   }
   for (const { id, name, createdAt } of space.networks) {
-    const isNew = isWithin(createdAt, options.keepHours, now)
+    const isNew = isRecent(createdAt, options.keepHours, now)
     put(
       { kind: 'network', id, name, bytes: 0 },
       isNew
@@ -141,7 +141,7 @@ export function planSpace(
   const { all, hours } = toCacheFilter(options)
   const cache = { kind: 'buildCache', id: 'cache', name: 'Build cache', cacheFilter: { all, hours } } as const
   const isIdle = ({ lastUsedAt, needsAll }: NodeSpace['buildCache'][number]): boolean =>
-    lastUsedAt !== null && (all || !needsAll) && (hours === 0 || !isWithin(lastUsedAt, hours, now))
+    lastUsedAt !== null && (all || !needsAll) && (hours === 0 || !isRecent(lastUsedAt, hours, now))
   for (const [idle, entries] of Map.groupBy(space.buildCache, isIdle)) {
     const bytes = entries.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
     const reason = idle ? 'build cache is not selected' : 'in use, or used recently'
@@ -171,7 +171,7 @@ function decideContainer(
   now: number,
 ): Decision {
   if (endedAt === null) return keep('exit time unknown')
-  if (isWithin(endedAt, options.keepHours, now)) return keep(`exited ${formatAge(endedAt, now)} ago`)
+  if (isRecent(endedAt, options.keepHours, now)) return keep(`exited ${formatAge(endedAt, now)} ago`)
   if (service === null)
     return options.stopped
       ? remove('includes its logs and files')
@@ -193,10 +193,10 @@ function decideImage(
     .find((name) => name !== undefined)
   if (containerName !== undefined) return keep(`used by exited container ${containerName}`)
   const { lastUsedAt, createdAt, references } = image
-  if (isWithin(lastUsedAt, options.keepHours, now)) return keep(`used ${formatAge(lastUsedAt, now)} ago`)
+  if (isRecent(lastUsedAt, options.keepHours, now)) return keep(`used ${formatAge(lastUsedAt, now)} ago`)
   if (options.images === 'none') return keep('images are not selected')
   if (references.length === 0) {
-    return isWithin(createdAt, options.keepHours, now)
+    return isRecent(createdAt, options.keepHours, now)
       ? keep('built recently')
       : remove('left over from a build')
   }
@@ -222,7 +222,7 @@ export function describeImageNeed({ kind, name }: NodeImageUse): string {
   }
 }
 
-const isWithin = (at: string | null, hours: number, now: number): boolean =>
+const isRecent = (at: string | null, hours: number, now: number): boolean =>
   at !== null && now - Date.parse(at) < hours * HOUR_MS
 
 function formatAge(at: string | null, now: number): string {

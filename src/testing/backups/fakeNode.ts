@@ -15,7 +15,7 @@ import type { Engine } from '#core/docker/engine.ts'
 import type { Host } from '#core/hosts/host.ts'
 import { hostScripts } from '../../main/features/storage/replaceData/replaceHostPath.ts'
 import { AppError } from '#shared/errors.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { engineAt } from '../engine/fakeEngine.ts'
 
 const strings = z.record(z.string(), z.string()).default({})
@@ -267,7 +267,7 @@ export class FakeNode {
   /** Returns where a path in a container is on this computer. The result is always inside `root`. */
   #resolve({ name, config }: FakeContainer, requested: string): string {
     const path = posix.normalize(requested)
-    const [found] = config.HostConfig.Mounts.filter(({ Target }) => isWithin(path, Target)).sort(
+    const [found] = config.HostConfig.Mounts.filter(({ Target }) => isInFolder(path, Target)).sort(
       (a, b) => b.Target.length - a.Target.length,
     )
     return found === undefined || found.Source === ''

@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers'
 import type { Repository } from '../../main/features/backups/restic/repository.ts'
 import type { BackupStorage } from '../../main/features/backups/storage/storage.ts'
 import { AppError } from '#shared/errors.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 
 export class MemoryStorage implements BackupStorage {
   readonly files = new Map<string, { data: Buffer; changedAt: Date }>()
@@ -30,7 +30,7 @@ export class MemoryStorage implements BackupStorage {
 
   async list(folder: string) {
     return [...this.files].flatMap(([path, { data, changedAt }]) =>
-      folder === '' || isWithin(path, folder) ? { path, bytes: data.length, changedAt } : [],
+      folder === '' || isInFolder(path, folder) ? { path, bytes: data.length, changedAt } : [],
     )
   }
 

@@ -1,6 +1,6 @@
 // Reads the type, owner and file system of paths on a node. Changes nothing, and needs no container.
 import { MEMORY_FILE_SYSTEM, type HostPathInfo } from '#shared/storage/classifyMount.ts'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { shellQuote } from '#shared/text/shellQuote.ts'
 import { listOf } from '#shared/util/json.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
@@ -114,7 +114,7 @@ export function parseHostPaths(paths: readonly string[], output: string): Readon
     path: string,
     wasAccessed: boolean,
   ): Pick<HostPathInfo, 'fileSystem' | 'unmounted' | 'unmountedInside' | 'isHiddenInUse'> => {
-    const above = mounts.filter(({ point }) => isWithin(path, point))
+    const above = mounts.filter(({ point }) => isInFolder(path, point))
     const visible = above.at(-1)
     if (visible === undefined) return { fileSystem: null }
     if (visible.type === 'autofs') {
@@ -127,14 +127,14 @@ export function parseHostPaths(paths: readonly string[], output: string): Readon
       }
     }
     const entry = expected.find(
-      ({ point, isAuto }) => isAuto && isWithin(path, point) && point.length > visible.point.length,
+      ({ point, isAuto }) => isAuto && isInFolder(path, point) && point.length > visible.point.length,
     )
     const isHiddenInUse = above
       .filter(({ point }) => point !== visible.point)
       .map((mount) => toFolderId(path, mount))
       .some((id) => bound.has(id) && id !== toFolderId(path, visible))
     const unmountedInside = expected
-      .filter(({ point, isAuto }) => isAuto && point !== path && isWithin(point, path))
+      .filter(({ point, isAuto }) => isAuto && point !== path && isInFolder(point, path))
       .flatMap(({ point }) => (mounts.some((mount) => mount.point === point) ? [] : point))
     return {
       fileSystem: visible.type,

@@ -1,7 +1,7 @@
 // Docker keeps advertising the address that a node joined with, even after the server's address has changed.
 import { isIP } from 'node:net'
 import { forceNewCommand } from '#shared/actions/cluster.ts'
-import { isWithin } from '#shared/network/addresses.ts'
+import { isInSubnet } from '#shared/network/addresses.ts'
 import type { LostAddress } from '#shared/model/swarm/swarm.ts'
 import type { Host } from './host.ts'
 import { readServerAddresses } from './serverAddresses.ts'
@@ -11,7 +11,7 @@ import { readServerAddresses } from './serverAddresses.ts'
  * address is in another network than the server's own, whereas DHCP assigns an address in the same network.
  */
 export const isSameNetwork = (one: string, other: string): boolean =>
-  isWithin(one, `${other}/${other.includes(':') ? 64 : 16}`)
+  isInSubnet(one, `${other}/${other.includes(':') ? 64 : 16}`)
 
 /** Exits with 0 if the port is open, or if neither bash nor nc is available to check. */
 const portCheckScript = (host: string, port: string): string =>

@@ -4,7 +4,7 @@ import type { DataRisk } from '#shared/model/data/dataRisk.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import type { Consequence } from '#shared/state/operation.ts'
 import { isNetworkFileSystem, type HostPathInfo } from '#shared/storage/classifyMount.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { findCoverage } from '#shared/storage/pathCoverage.ts'
 import { shellLine } from '#shared/text/shellQuote.ts'
 import { consequence, formatList } from '#core/actions/previewText.ts'
@@ -157,7 +157,7 @@ function describeLostLinks(needed: readonly NeededPath[], saved: DefinitionData)
   const linked = needed.filter(({ path }) => saved.realPathOf(path) !== path)
   return linked.flatMap(({ node, path, info }) => {
     const onNode = needed.filter((other) => other.node === node && other.path !== path)
-    if (onNode.some((other) => isWithin(path, other.path))) return []
+    if (onNode.some((other) => isInFolder(path, other.path))) return []
     const folder = onNode.find(
       (other) =>
         saved.findSavedCoverage(path, other.path).dataPath !== null &&

@@ -3,7 +3,7 @@ import type { DataRisk } from '#shared/model/data/dataRisk.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { localData, type Service } from '#shared/model/swarm/service.ts'
 import { classifyMount } from '#shared/storage/classifyMount.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import { formatList } from '#core/actions/previewText.ts'
@@ -44,9 +44,9 @@ export async function planLostData(
     }
     const isLocal =
       path === null || classifyMount({ type: 'bind', source: path, target: '/' }, {}, info) === 'local'
-    const isReadOnly = users.every((user) => !localData(user.data).some((each) => isWithin(each, source)))
+    const isReadOnly = users.every((user) => !localData(user.data).some((each) => isInFolder(each, source)))
     if (choice === null || !isLocal) {
-      const isCreated = restores.some(({ hostPath }) => hostPath && isWithin(path ?? '', hostPath.path))
+      const isCreated = restores.some(({ hostPath }) => hostPath && isInFolder(path ?? '', hostPath.path))
       if (info?.kind === 'missing' && !isCreated)
         block(
           `${path} has no backup and is missing on ${node.hostname}. Create it there, then restore again.`,

@@ -4,7 +4,7 @@ import type { ClusterDefinition } from '#shared/state/clusterDefinition.ts'
 import type { DataRisk } from '#shared/model/data/dataRisk.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { isNetworkFileSystem } from '#shared/storage/classifyMount.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { shareAddress } from '#shared/storage/shareOptions.ts'
 import { shellLine } from '#shared/text/shellQuote.ts'
 import { consequence } from '#core/actions/previewText.ts'
@@ -64,7 +64,7 @@ async function readTargetState(
   const { path } = target.hostPath
   const isLinked = items.some(
     ({ hostPath }) =>
-      hostPath !== null && isWithin(path, hostPath) && !findSavedCoverage(path, hostPath).isCovered,
+      hostPath !== null && isInFolder(path, hostPath) && !findSavedCoverage(path, hostPath).isCovered,
   )
   if (found.state !== 'absent' || !isLinked) return found
   const realPath = realPathOf(path)

@@ -1,7 +1,7 @@
 // Stores the progress of a restore, so that the restore can resume after an interruption. The journal holds
 // only the information that cannot be read from the swarm.
 import { z } from 'zod'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import type { Core } from '#core/core.ts'
 import { storedDocument } from '#core/store/database.ts'
 import { owners } from '#core/store/secrets.ts'
@@ -57,7 +57,7 @@ export function createRebuildJournal(
     },
     /** Forgets a host path and the paths inside it. */
     forgetHostPath: (key: string): void => {
-      const others = Object.entries(read().volumes).filter(([each]) => !isWithin(each, key))
+      const others = Object.entries(read().volumes).filter(([each]) => !isInFolder(each, key))
       document.write({ ...read(), volumes: Object.fromEntries(others) })
     },
     /**

@@ -4,7 +4,7 @@ import { isIP } from 'node:net'
 import type { ExposureFinding, ExposureReview } from '#shared/state/exposure.ts'
 import { getNodeAddress, type SwarmNode } from '#shared/model/swarm/node.ts'
 import type { PublishedPort } from '#shared/model/swarm/service.ts'
-import { isLoopbackOrUnspecified, isNonPublicAddress, isWithin } from '#shared/network/addresses.ts'
+import { isLoopbackOrUnspecified, isNonPublicAddress, isInSubnet } from '#shared/network/addresses.ts'
 import type { Exposure } from '#shared/state/serviceExposure.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import { hasEngineBug } from '#core/docker/engineBugs.ts'
@@ -93,7 +93,7 @@ const NODE_RULES: readonly NodeRule[] = [
         .filter(
           (address) => !allowed.has(address) && isIP(address) !== 0 && !isLoopbackOrUnspecified(address),
         )
-        .filter((address) => !subnets.some((subnet) => isWithin(address, subnet)))
+        .filter((address) => !subnets.some((subnet) => isInSubnet(address, subnet)))
     },
     title: (nodes, addresses) => `The firewall on ${nodes} may block swarm traffic from ${addresses}`,
     reason:

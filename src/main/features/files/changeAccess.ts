@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 import type { TokenStackScope } from '#shared/access/stackScope.ts'
 import { AppError } from '#shared/errors.ts'
 import type { FileLocation } from '#shared/model/containers/containerFile.ts'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { getPath, textOf } from '#shared/util/json.ts'
 import { statPath } from '#core/containers/statPath.ts'
 import type { Engine } from '#core/docker/engine.ts'
@@ -61,7 +61,7 @@ export async function assertMayChange(
     .map(({ target }, index) => ({ target, foreignPaths: foreign[index] ?? [] }))
     .sort((a, b) => b.target.length - a.target.length)
   const isForeign = (path: string): boolean => {
-    const mount = innermostFirst.find(({ target }) => isWithin(path, target))
+    const mount = innermostFirst.find(({ target }) => isInFolder(path, target))
     const segments = toSegments(path.slice(mount?.target.length)).slice(1)
     return mount?.foreignPaths.some((each) => overlaps(each, segments)) ?? false
   }

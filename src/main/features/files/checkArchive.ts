@@ -5,7 +5,7 @@ import { posix } from 'node:path'
 import { extract, type Header } from 'tar-stream'
 import { z } from 'zod'
 import { AppError } from '#shared/errors.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { statPath } from '#core/containers/statPath.ts'
 import { inspectContainer } from '#core/docker/api/containers.ts'
 import { list, parseRecord, text } from '#core/docker/fieldSchemas.ts'
@@ -73,7 +73,7 @@ export async function* checkArchive(
   // Within a mount, root has the same access to all folders with the same owner and mode.
   const checked = new Set<string>()
   for (const [path, { uid, gid, mode }] of emptyPrivateFolders) {
-    const mounts = Mounts.filter(({ Type, Destination }) => Type !== 'tmpfs' && isWithin(path, Destination))
+    const mounts = Mounts.filter(({ Type, Destination }) => Type !== 'tmpfs' && isInFolder(path, Destination))
     const key = JSON.stringify([mounts, uid, gid, mode])
     if (mounts.length === 0 || checked.has(key)) continue
     checked.add(key)

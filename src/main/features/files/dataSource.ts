@@ -2,7 +2,7 @@
 import { AppError } from '#shared/errors.ts'
 import { baseNameOf, type FileLocation } from '#shared/model/containers/containerFile.ts'
 import { isBrowsable, isSystemPath } from '#shared/storage/classifyMount.ts'
-import { boundFolderOf, cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { boundFolderOf, cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { shareAddress, volumeKind } from '#shared/storage/shareOptions.ts'
 import { FILE_HELPER_LABEL } from '#core/containers/fileHelpers.ts'
 import type { Engine } from '#core/docker/engine.ts'
@@ -115,7 +115,7 @@ async function checkHostPath({ host, node }: SourceContext, path: string, signal
   const { kind, realPath } = info
   if (
     !isBrowsable({ type: 'bind', source: path, target: '' }, info) ||
-    (dockerRoot && (isWithin(realPath, dockerRoot) || isWithin(dockerRoot, realPath))) ||
+    (dockerRoot && (isInFolder(realPath, dockerRoot) || isInFolder(dockerRoot, realPath))) ||
     (isSystemPath(`${realPath}/.ssh`) && found.get(keys)?.kind !== 'missing')
   )
     throw systemError(path)

@@ -3,16 +3,16 @@ import { posix } from 'node:path'
 import { isDatabase } from '#shared/databases/databasePorts.ts'
 import type { FileLocation } from '#shared/model/containers/containerFile.ts'
 import { localData, type Service } from '#shared/model/swarm/service.ts'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import { inspectService } from '#core/state/read/services.ts'
 import { parseMounts } from '../storage/index.ts'
 
-const overlaps = (a: string, b: string): boolean => isWithin(a, b) || isWithin(b, a)
+const overlaps = (a: string, b: string): boolean => isInFolder(a, b) || isInFolder(b, a)
 /** An address is a volume name or host path, followed by a path in it. */
 const toAddress = (source: string, target: string, path: string): string =>
-  isWithin(path, cleanPath(target)) ? posix.join(source, posix.relative(target, path)) : source
+  isInFolder(path, cleanPath(target)) ? posix.join(source, posix.relative(target, path)) : source
 
 function listDatabaseData(service: Service): Array<{ readonly source: string; readonly address: string }> {
   const { database, data } = service

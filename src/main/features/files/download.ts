@@ -3,7 +3,7 @@ import { extract } from 'tar-stream'
 import { AppError } from '#shared/errors.ts'
 import { MAX_TRANSFER_BYTES, baseNameOf } from '#shared/model/containers/containerFile.ts'
 import type { DownloadItem } from '#shared/model/containers/download.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { isNodeUnreachable } from '#core/jobs/retryPolicy.ts'
 import { toPieces } from '#core/downloads/toPieces.ts'
 import { ROOT_USER } from '../storage/index.ts'
@@ -68,8 +68,8 @@ async function needsOwner(
   try {
     const { output } = await runFileScript(container, { script: 'nfsMounts', path: folder }, signal)
     for (const mount of output.toString().replaceAll('\\040', ' ').match(/^\/.*/gm) ?? []) {
-      const path = isWithin(folder, mount) ? folder : mount
-      if (!isWithin(path, folder)) continue
+      const path = isInFolder(folder, mount) ? folder : mount
+      if (!isInFolder(path, folder)) continue
       if ((await runFileScript(container, { script: 'readable', path }, signal)).user !== ROOT_USER)
         return true
     }

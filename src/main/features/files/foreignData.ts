@@ -2,7 +2,7 @@
 import { posix } from 'node:path'
 import { isInStackScope, type TokenStackScope } from '#shared/access/stackScope.ts'
 import { isLogFolder, isSystemPath } from '#shared/storage/classifyMount.ts'
-import { boundFolderOf, isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { boundFolderOf, isHostPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { stackOf } from '#core/docker/fieldSchemas.ts'
 import { readDockerRootDir } from '#core/docker/readDockerRootDir.ts'
 import type { Host } from '#core/hosts/host.ts'
@@ -47,7 +47,7 @@ export async function findForeignData(
   const volumesFolder = `${dockerRoot}/volumes`
   const listAddresses = (mount: DataMount): string[] =>
     [mount.source, locate(mount), found.get(locate(mount))?.realPath ?? mount.source].map((address) =>
-      address !== volumesFolder && isWithin(address, volumesFolder)
+      address !== volumesFolder && isInFolder(address, volumesFolder)
         ? posix.relative(volumesFolder, address).replace('/_data', '')
         : address,
     )

@@ -3,7 +3,7 @@
 import { isIPv6, SocketAddress } from 'node:net'
 import { AppError } from '#shared/errors.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
-import { isWithin } from '#shared/network/addresses.ts'
+import { isInSubnet } from '#shared/network/addresses.ts'
 import { DEFAULT_DATA_PATH_PORT } from '#shared/model/swarm/swarm.ts'
 import { defineAction, type ActionContext } from '#core/actions/defineAction.ts'
 import { consequence, pluralize } from '#core/actions/previewText.ts'
@@ -34,7 +34,7 @@ const normalizeAddress = (address: string): string =>
 
 async function isBlockedByRestriction(host: Host, address: string, signal: AbortSignal): Promise<boolean> {
   const allowed = (await readAllowList(host, signal))?.flatMap(parseLine)
-  return allowed !== undefined && !allowed.some((each) => each === address || isWithin(address, each))
+  return allowed !== undefined && !allowed.some((each) => each === address || isInSubnet(address, each))
 }
 
 /** Throws if the node's rules still block the address afterward. Returns warnings. */

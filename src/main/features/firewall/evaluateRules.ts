@@ -1,7 +1,7 @@
 // Decides whether a firewall accepts a new connection. If a rule has a condition that
 // this module cannot evaluate, both outcomes are tried: the rule matches, and it does not match. A port
 // counts as closed only if the packet is dropped in every case.
-import { isWithin } from '#shared/network/addresses.ts'
+import { isInSubnet } from '#shared/network/addresses.ts'
 import type { Traffic } from './swarmRules.ts'
 
 export interface Packet extends Traffic {
@@ -64,7 +64,7 @@ function matchCondition(key: string, isNegated: boolean, list: string, packet: P
   const { source } = packet
   if (source !== undefined && /^(-s|--src-range|saddr|--match-set)$/.test(key))
     return values.every((each) => /^[\da-f.:]+(\/\d+)?$/.test(each))
-      ? some((each) => (each.includes('/') ? isWithin(source, each) : each === source))
+      ? some((each) => (each.includes('/') ? isInSubnet(source, each) : each === source))
       : null
   if (/^(-s|--src-range|saddr)$/.test(key)) return some((each) => each.endsWith('/0'))
   if (key === '--match-set') return values[1] === 'src' ? isNegated : null

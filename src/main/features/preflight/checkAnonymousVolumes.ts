@@ -3,7 +3,7 @@
 import { databaseStorage } from '#shared/databases/databaseStorage.ts'
 import type { Service } from '#shared/model/swarm/service.ts'
 import { isCacheTarget, isMarked } from '#shared/storage/classifyMount.ts'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import { getPath, recordOf } from '#shared/util/json.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
@@ -154,7 +154,7 @@ function listStoppedTasks(
 
 async function searchTasks(tasks: readonly StoppedTask[], facts: Facts) {
   const isRelevant = ({ labels, newMounts }: StoppedTask, target: string) =>
-    mayHoldData(target, labels) && !newMounts.some((each) => isWithin(target, each))
+    mayHoldData(target, labels) && !newMounts.some((each) => isInFolder(target, each))
   const unchecked: StoppedTask[] = []
   const found = await Promise.all(
     [...Map.groupBy(tasks, ({ nodeId }) => nodeId)].map(async ([nodeId, own]) => {

@@ -6,7 +6,7 @@ import { databaseStorage } from '#shared/databases/databaseStorage.ts'
 import { withoutLogSuffix } from '#shared/databases/databaseFiles.ts'
 import { listMarked } from '#shared/storage/classifyMount.ts'
 import { DATA_FOLDERS_CHOICE } from '#shared/storage/dataFolders.ts'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
@@ -171,7 +171,7 @@ function listTargets(service: ProjectService): string[] {
   const ignored = listIgnoredPaths(service)
   return [
     ...new Set([
-      ...mayHaveFiles.filter((target) => !ignored.some((each) => isWithin(target, each))),
+      ...mayHaveFiles.filter((target) => !ignored.some((each) => isInFolder(target, each))),
       // An anonymous volume can also be below another mount.
       ...listNewMounts(service),
     ]),
@@ -185,7 +185,7 @@ export function listNewMounts({ before, after }: ProposedService): string[] {
     (target) =>
       findWritableMount(after, target) !== undefined &&
       !listMountPoints(before ?? {}).includes(target) &&
-      !disposable.some((each) => isWithin(target, each)),
+      !disposable.some((each) => isInFolder(target, each)),
   )
 }
 
@@ -217,7 +217,7 @@ async function checkTask(
       signal,
     )
     // Docker's list omits the content of a volume that the image declares.
-    const findTarget = (path: string) => targets.find((each) => getsMount(each) && isWithin(path, each))
+    const findTarget = (path: string) => targets.find((each) => getsMount(each) && isInFolder(path, each))
     const volumes = targets.some(getsMount)
       ? [{ containerId: task.containerId, named: mountsOf(before).map(({ Source }) => Source) }]
       : []
@@ -260,7 +260,7 @@ function planCopy(service: PlannedProjectService, target: string, facts: Context
     target,
     image: imageOf(after),
     nodeId: node.id,
-    nested: listMountPoints(before).filter((each) => isWithin(each, target)),
+    nested: listMountPoints(before).filter((each) => isInFolder(each, target)),
   }
 }
 

@@ -1,7 +1,7 @@
 // Checks that a service keeps access to its data.
 import { BASE_IMAGE_LABEL } from '#shared/databases/baseImage.ts'
 import { databaseStorage } from '#shared/databases/databaseStorage.ts'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import { mountsOf, summarizeSpec } from '../services/index.ts'
 import { asDataLoss, forEachService, warning, type Check } from './check.ts'
@@ -47,7 +47,8 @@ export const checkUnmountedData = forEachService((service, facts) => {
   const sources = unmounted.map(({ Source }) => Source)
   const leftOut = facts.projectServices.find(({ id }) => id === service.id)?.leftOut.map(cleanPath) ?? []
   const writesToContainer = unmounted.some(
-    ({ Target }) => !mountAt(remaining, Target) && leftOut.some((each) => isWithin(cleanPath(Target), each)),
+    ({ Target }) =>
+      !mountAt(remaining, Target) && leftOut.some((each) => isInFolder(cleanPath(Target), each)),
   )
   const problem = warning(
     'plan.dataUnmounted',

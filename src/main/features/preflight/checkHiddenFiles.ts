@@ -2,7 +2,7 @@
 import { posix } from 'node:path'
 import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { listMounts } from '#shared/services/serviceSettings.ts'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
 import { isPlaceholder } from '#core/compose/mountedFiles.ts'
 import { readContainerArchive } from '#core/docker/api/containers.ts'
@@ -21,7 +21,7 @@ export const checkHiddenFiles = forEachService(async (service, facts) => {
   for (const mount of mountsOf(after)) {
     const target = cleanPath(mount.Target)
     const [parent] = current
-      .filter(({ Target }) => isWithin(target, cleanPath(Target)))
+      .filter(({ Target }) => isInFolder(target, cleanPath(Target)))
       .toSorted((a, b) => b.Target.length - a.Target.length)
     if (!parent || parent.ReadOnly || mountAt(current, target)) continue
     const hidden = posix.join(locate(before, parent), posix.relative(parent.Target, target))

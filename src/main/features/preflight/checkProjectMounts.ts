@@ -1,7 +1,7 @@
 // Checks that a refactored Compose project, or another clone of it, keeps the files of its mounts.
 import { parseImage } from '#core/docker/imageReference.ts'
 import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import { isPlaceholder } from '#core/compose/mountedFiles.ts'
 import type { Mounts } from '#core/state/records/mountsRecord.ts'
@@ -47,7 +47,7 @@ export const checkEmptiedMounts = forEachService(async (service, facts) => {
   const remaining = listFiles(after)
   const folder = Object.entries(project?.emptied ?? {}).find(
     ([target]) =>
-      listFiles(before ?? {}).some((path) => isWithin(path, target) && !remaining.includes(path)) ||
+      listFiles(before ?? {}).some((path) => isInFolder(path, target) && !remaining.includes(path)) ||
       mountsOf(before ?? {}).some(
         ({ Source, Target }) =>
           cleanPath(Target) === target && !mountsOf(after).some((each) => each.Source === Source),

@@ -4,7 +4,7 @@ import { optionValue, runsOnlyClients, runsServer, serverArgs } from '#shared/da
 import { databaseKindOf, databaseStorage } from '#shared/databases/databaseStorage.ts'
 import type { DatabaseKind } from '#shared/model/data/databaseStorage.ts'
 import { classifyMount, hostPathOf, type MountFacts } from '#shared/storage/classifyMount.ts'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { locationOf } from '#shared/storage/shareLocation.ts'
 import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { imageOf } from '#core/compose/convert/updateSpec.ts'
@@ -88,7 +88,7 @@ export const findDatabaseMounts = (
     const isRelated = hasDatabaseImage(spec) || root === rootOf(resolveMount(server.mount, volumes))
     return !mount.ReadOnly &&
       isRelated &&
-      isWithin(locateFile(server, volumes), posix.join(root, subpath ?? ''))
+      isInFolder(locateFile(server, volumes), posix.join(root, subpath ?? ''))
       ? mount.Target
       : []
   })

@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 import { z } from 'zod'
 import { isDatabaseFile } from '#shared/databases/databaseFiles.ts'
 import { isCacheTarget } from '#shared/storage/classifyMount.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { listContainers, readContainerArchive } from '#core/docker/api/containers.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import { list, numberOrZero, parseRecord, text } from '#core/docker/fieldSchemas.ts'
@@ -95,7 +95,7 @@ export async function searchVolume(
   target: string,
   signal: AbortSignal,
 ): Promise<WrittenFiles | null> {
-  const nested = targets.filter((each) => each !== target && isWithin(each, target))
+  const nested = targets.filter((each) => each !== target && isInFolder(each, target))
   const startEnd = Date.parse(runningSince ?? '') / 1000 + START_SECONDS
   const archive = await readContainerArchive(engine, id, signal, { path: target, about: 'a volume' })
   try {
@@ -103,7 +103,7 @@ export async function searchVolume(
     for await (const { path, size, modifiedAt } of tarEntries(archive, new Set())) {
       const file = posix.join(posix.dirname(target), path)
       const isNew =
-        modifiedAt >= since && !isCacheTarget(file) && !nested.some((each) => isWithin(file, each))
+        modifiedAt >= since && !isCacheTarget(file) && !nested.some((each) => isInFolder(file, each))
       if (isNew && UPLOAD_FOLDER.test(file)) maxBytes = MAX_SEARCHED_BYTES
       if (isNew && size > 0) {
         if (runningSince === undefined) return { isVerified: true }

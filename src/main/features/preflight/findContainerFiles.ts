@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 import { z } from 'zod'
 import { isDatabaseFile, withoutLogSuffix } from '#shared/databases/databaseFiles.ts'
 import { findDataFolder } from '#shared/storage/dataFolders.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { stableStringify } from '#shared/util/json.ts'
 import { readPathTime } from '#core/containers/statPath.ts'
 import { inspectContainer, listContainerChanges } from '#core/docker/api/containers.ts'
@@ -121,8 +121,8 @@ export async function findWrittenFiles(
   const changes = (await orNull(readChanges(engine, id, signal))) ?? new Map<string, boolean>()
   const parents = new Set([...changes.keys()].map((path) => posix.dirname(path)))
   const candidates = [...changes].flatMap(([path, isAdded]) => {
-    const target = targets.find((each) => isWithin(path, each))
-    if (!target || parents.has(path) || ignored.some((each) => isWithin(withoutLogSuffix(path), each)))
+    const target = targets.find((each) => isInFolder(path, each))
+    if (!target || parents.has(path) || ignored.some((each) => isInFolder(withoutLogSuffix(path), each)))
       return []
     const relative = `/${posix.relative(target, path)}`
     const isDatabase = isDatabaseFile(path)
@@ -173,9 +173,9 @@ export async function findWrittenFiles(
     if (!counts) return []
     const [parent, named] = [posix.dirname(path), findDataFolder(relative)]
     const added = [...parents].filter(
-      (each) => changes.get(each) && isWithin(parent, each) && isWithin(each, target),
+      (each) => changes.get(each) && isInFolder(parent, each) && isInFolder(each, target),
     )
-    const isCode = rank === 0 || isWithin(Config.WorkingDir, parent)
+    const isCode = rank === 0 || isInFolder(Config.WorkingDir, parent)
     const folder = named ? posix.join(target, named) : (added.toSorted()[0] ?? (isCode ? null : parent))
     return { path, target, folder }
   })

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { backupLabel, databaseKindOf } from '#shared/databases/databaseStorage.ts'
 import type { DatabaseKind } from '#shared/model/data/databaseStorage.ts'
 import { hostPathOf } from '#shared/storage/classifyMount.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { getContainerProject, SERVICE_ID_LABEL } from '#shared/util/dockerLabels.ts'
 import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { inspectContainer } from '#core/docker/api/containers.ts'
@@ -72,7 +72,7 @@ export async function readDatabaseContainers(
 ): Promise<DatabaseContainer[]> {
   const file = locateFile(wanted)
   const names = [...volumes.keys()].filter((source) =>
-    isWithin(file, rootOf(resolveMount({ type: 'volume', source, target: '' }, volumes))),
+    isInFolder(file, rootOf(resolveMount({ type: 'volume', source, target: '' }, volumes))),
   )
   const path = hostPathOf(wanted.mount)
   const sources = path === null ? names : [path, ...names]

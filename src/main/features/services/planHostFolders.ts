@@ -9,7 +9,7 @@ import {
   isSystemPath,
   type HostPathInfo,
 } from '#shared/storage/classifyMount.ts'
-import { isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { isHostPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { looksLikeFile } from '#shared/storage/looksLikeFile.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
@@ -272,7 +272,7 @@ async function findEarlierUser(
       ({ containerId, mounts }) => containerId !== '' && mountsPath(mounts, folder),
     )
   for (const other of state.services.values()) {
-    const folders = listHostPaths(other).filter((folder) => isWithin(path, folder))
+    const folders = listHostPaths(other).filter((folder) => isInFolder(path, folder))
     if (folders.length === 0 || (other.id !== service.id && !meetsConstraints(node, other.constraints)))
       continue
     for (const folder of folders) {

@@ -4,7 +4,7 @@ import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
 import { MAX_EXCLUDED_PATHS } from '#shared/actions/backups.ts'
 import type { ClusterData } from '#shared/storage/backup.ts'
-import { cleanPath, isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isHostPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { formatBytes, formatList } from '#ui/format.ts'
 import { plainText } from '#ui/form/inputProps.ts'
 import { toPathsOnNodes, useHostPathSize, type MeasuredSize } from './useHostPathSize.ts'
@@ -28,7 +28,7 @@ export function HostFolderList({ folders, error, ...selection }: HostFolderListP
   if (mounts.size === 0 && exclude.length === 0) return null
   const paths = [...mounts.keys()].sort()
   // A rule can exclude a volume by name, or a path that no service mounts at the moment.
-  const others = exclude.filter((each) => !paths.some((path) => isWithin(each, path)))
+  const others = exclude.filter((each) => !paths.some((path) => isInFolder(each, path)))
   return (
     <fieldset className={classes.folders}>
       <legend>Host folders</legend>
@@ -80,7 +80,7 @@ function MountRow({ isFile, ...props }: FolderProps & { readonly isFile: boolean
   // Subfolders that are left out stay visible while the folder is collapsed.
   const shown = new Set([
     ...(isOpen ? subfolders.keys() : []),
-    ...exclude.filter((each) => each !== path && isWithin(each, path)),
+    ...exclude.filter((each) => each !== path && isInFolder(each, path)),
   ])
   const Chevron = isOpen ? IconChevronDown : IconChevronRight
   return (
@@ -135,7 +135,7 @@ interface RowProps extends Selection {
 
 function Row({ path, label, toggle, children, exclude, onChange }: RowProps) {
   const isListed = exclude.includes(path)
-  const isParentExcluded = exclude.some((each) => each !== path && isWithin(path, each))
+  const isParentExcluded = exclude.some((each) => each !== path && isInFolder(path, each))
   return (
     <div className={classes.row}>
       <span className={classes.toggle}>{toggle}</span>
@@ -186,7 +186,7 @@ function PathField({ mounts, isFull, onAdd }: PathFieldProps) {
     const typed = text.trim()
     if (typed === '') return
     const path = cleanPath(typed)
-    if (!isHostPath(typed) || !mounts.some((mount) => isWithin(path, mount)))
+    if (!isHostPath(typed) || !mounts.some((mount) => isInFolder(path, mount)))
       return setError('Enter the full path of a folder inside one of these folders.')
     if (isFull) return setError(`You can leave out at most ${MAX_EXCLUDED_PATHS} paths.`)
     onAdd(path)

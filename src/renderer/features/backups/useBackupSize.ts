@@ -1,7 +1,7 @@
 import { useCallback } from 'react'
 import type { Client } from '#shared/contract/index.ts'
 import { includesType, isLeftOut } from '#shared/storage/backup.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { useNodeScan } from '#api/useNodeScan.ts'
 import type { BackupScope } from './hostFolders.ts'
 import { toPathsOnNodes, useHostPathSize } from './useHostPathSize.ts'
@@ -20,12 +20,12 @@ export function useBackupSize(connectionId: string, { exclude = [], ...scope }: 
   const paths = toPathsOnNodes(data)
   const folders = useHostPathSize(connectionId, paths)
   const outermost = exclude.filter(
-    (path) => !exclude.some((other) => other !== path && isWithin(path, other)),
+    (path) => !exclude.some((other) => other !== path && isInFolder(path, other)),
   )
   const leftOut = useHostPathSize(
     connectionId,
     paths.flatMap(({ node, path }) =>
-      outermost.flatMap((each) => (isWithin(each, path) ? { node, path: each } : [])),
+      outermost.flatMap((each) => (isInFolder(each, path) ? { node, path: each } : [])),
     ),
   )
   const volumes = data.filter((each) => toPathsOnNodes([each]).length === 0)

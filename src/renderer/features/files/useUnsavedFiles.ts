@@ -1,7 +1,7 @@
 // Stores all unsaved files of a task or mount in one draft, so that the pane can list them even if a file was
 // deleted or is on another node.
 import { MAX_DRAFT_SUBJECT_CHARS } from '#shared/contract/drafts.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { replaceDraft } from '../drafts/replaceDraft.tsx'
 import { useDraft } from '../drafts/useDraft.ts'
 import { getNodeId, type FileSource } from './fileSource.ts'
@@ -42,7 +42,7 @@ export function useUnsavedFiles({ scope, pageUrl }: FileSource) {
         draft
           .get()
           .value?.map((file) =>
-            file.nodeId === nodeId && isWithin(file.path, from)
+            file.nodeId === nodeId && isInFolder(file.path, from)
               ? { ...file, path: to + file.path.slice(from.length) }
               : file,
           ) ?? null,

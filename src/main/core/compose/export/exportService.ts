@@ -1,6 +1,6 @@
 // Converts one deployed service to its entry in a stack file. Keys are written in the order that most files
 // use.
-import { isWithin, parseSubnet } from '#shared/network/addresses.ts'
+import { isInSubnet, parseSubnet } from '#shared/network/addresses.ts'
 import { STACK_IMAGE_LABEL, STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import { toFamiliarImage } from '../../docker/imageReference.ts'
 import {
@@ -361,4 +361,4 @@ export const isFromPool = (
   subnet: string,
   pools: { readonly ranges: readonly string[]; readonly size: number },
 ): boolean =>
-  parseSubnet(subnet)?.prefix === pools.size && pools.ranges.some((range) => isWithin(subnet, range))
+  parseSubnet(subnet)?.prefix === pools.size && pools.ranges.some((range) => isInSubnet(subnet, range))

@@ -77,7 +77,7 @@ export class Problems {
   }
 }
 
-const isWithin = (path: string, parent: string): boolean =>
+const isUnderKey = (path: string, parent: string): boolean =>
   path === parent || path.startsWith(`${parent}.`) || path.startsWith(`${parent}[`)
 
 const getParent = (path: string): string => path.replace(/[.[][^.[]*$/, '')
@@ -87,10 +87,10 @@ function explains(error: ComposeProblem, { code, path }: ComposeProblem): boolea
   if (error.path === '') return error.code !== 'compose.duplicateKey'
   // The conversion repeats these two checks, with other paths.
   if (error.code === 'compose.missing') return [path, getParent(path)].includes(error.path)
-  if (error.code === 'compose.undefined' && isWithin(path, getParent(error.path))) return true
-  if (isWithin(path, error.path)) return true
+  if (error.code === 'compose.undefined' && isUnderKey(path, getParent(error.path))) return true
+  if (isUnderKey(path, error.path)) return true
   // A key or a top-level section can seem absent because it is misspelled.
   if (code === 'compose.missing') return getParent(error.path) === path
   if (code === 'compose.undefined' && /^(?!name$|version$)[^.]+$/.test(error.path)) return true
-  return isWithin(error.path, path)
+  return isUnderKey(error.path, path)
 }

@@ -9,7 +9,7 @@ import {
   isAmbiguousFileSystem,
   suggestsShare,
 } from '#shared/storage/classifyMount.ts'
-import { isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { isHostPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { memoize } from '#shared/util/memoize.ts'
 import type { DataHistory } from './dataHistory.ts'
 
@@ -155,7 +155,7 @@ const isOn = ({ reference }: Copy, { id, hostname }: SwarmNode): boolean =>
 
 /** A volume that binds a folder is recorded under its name or its path. */
 const contains = ({ volume }: Copy, { source, path }: DataSource): boolean =>
-  isWithin(source, volume) || isWithin(path ?? source, volume)
+  isInFolder(source, volume) || isInFolder(path ?? source, volume)
 
 /** If a move left the data on this node behind, returns where the data is now. */
 export function findCurrentCopy(

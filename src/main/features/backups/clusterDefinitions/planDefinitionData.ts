@@ -14,7 +14,7 @@ import type {
 } from '#shared/state/clusterDefinition.ts'
 import type { DataRisk } from '#shared/model/data/dataRisk.ts'
 import { isNetworkFileSystem } from '#shared/storage/classifyMount.ts'
-import { boundFolderOf, isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { boundFolderOf, isHostPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { findCoverage, listOmittedPaths } from '#shared/storage/pathCoverage.ts'
 import { volumeKind } from '#shared/storage/shareOptions.ts'
 import { formatList } from '#core/actions/previewText.ts'
@@ -173,7 +173,7 @@ const overlaps = (mount: SavedMount, path: string | null): boolean =>
   path !== null &&
   mount.path !== null &&
   mount.class !== 'system' &&
-  (isWithin(mount.path, path) || isWithin(path, mount.path))
+  (isInFolder(mount.path, path) || isInFolder(path, mount.path))
 
 interface ItemContext extends Omit<DefinitionDataInput, 'pending'> {
   readonly services: readonly MountedService[]

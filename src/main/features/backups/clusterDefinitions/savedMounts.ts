@@ -1,7 +1,7 @@
 // Classifies the mounts of a service in a cluster definition, using what its nodes reported at backup time.
 import type { ClusterDefinition, SavedHostPath } from '#shared/state/clusterDefinition.ts'
 import { classifyMount, hostPathOf, isLogFolder, type MountClass } from '#shared/storage/classifyMount.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { volumeKind } from '#shared/storage/shareOptions.ts'
 import { recordOf, type Json } from '#shared/util/json.ts'
 import { toMountFacts } from '#core/state/records/mountsRecord.ts'
@@ -45,7 +45,7 @@ export function createMountReader({
       const mountClass = classifyMount(facts, labels, saved)
       const isExcluded =
         labels[backupLabel] === 'false' ||
-        excluded.some((name) => name === spec['Name'] || name === source || isWithin(path ?? '', name))
+        excluded.some((name) => name === spec['Name'] || name === source || isInFolder(path ?? '', name))
       return {
         source,
         path,

@@ -1,6 +1,6 @@
 import type { BackupManifest } from '#shared/storage/backup.ts'
 import { AppError } from '#shared/errors.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { findCoverage, toResolvedPath } from '#shared/storage/pathCoverage.ts'
 import type { Host } from '#core/hosts/host.ts'
 import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
@@ -20,7 +20,7 @@ export async function describeHostPath(
   const root = found.get(path)
   const copy = { path, realPath: root?.realPath ?? path }
   const unmounted = root?.unmountedInside?.find(
-    (point) => !omitted.some((each) => isWithin(point, found.get(each)?.realPath ?? each)),
+    (point) => !omitted.some((each) => isInFolder(point, found.get(each)?.realPath ?? each)),
   )
   if (unmounted !== undefined)
     throw new AppError('engine.conflict', `${unmounted} is not mounted on ${hostname}.`, {

@@ -1,6 +1,6 @@
 // Finds the database servers that no image name or label identifies, so that their files are not copied while they run.
 import { z } from 'zod'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { ActionContext } from '#core/actions/defineAction.ts'
 import { inspectContainer, listContainerProcesses } from '#core/docker/api/containers.ts'
@@ -82,7 +82,9 @@ async function findKind(engine: Engine, id: string, use: VolumeItem['uses'][numb
     )
     const { volume, on } = use
     const folders = Mounts.flatMap(({ Name, Source, Destination, RW }) =>
-      RW && (Name === volume || (on.hostPath && isWithin(cleanPath(Source), on.hostPath))) ? Destination : [],
+      RW && (Name === volume || (on.hostPath && isInFolder(cleanPath(Source), on.hostPath)))
+        ? Destination
+        : [],
     )
     if (folders.length === 0) return undefined
     const names = [...KIND_BY_FILE.keys()].flatMap((file) => ['-o', '-name', file]).slice(1)

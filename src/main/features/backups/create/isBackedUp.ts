@@ -1,6 +1,6 @@
 // Checks whether other backups, such as a manual one, have made up for a rule's failed run.
 import { isSound } from '#shared/storage/backup.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import type { ActionContext } from '#core/actions/defineAction.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { StoredBackup } from '../backupTypes.ts'
@@ -49,7 +49,7 @@ const covers = ({ hostPath }: StoredBackup, item: BackupItem): boolean =>
   item.kind !== 'volume' ||
   (item.abandoned === undefined &&
     (hostPath?.excluded ?? []).every(({ path }) =>
-      item.omitted?.some((each) => isWithin(`${hostPath?.path}/${path}`, each)),
+      item.omitted?.some((each) => isInFolder(`${hostPath?.path}/${path}`, each)),
     ))
 
 async function hasDefinition(

@@ -3,7 +3,7 @@ import { AppError } from '#shared/errors.ts'
 import type { HostPathSize } from '#shared/storage/backupOverview.ts'
 import type { Service } from '#shared/model/swarm/service.ts'
 import { classifyMount, isSystemPath } from '#shared/storage/classifyMount.ts'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { shellQuote } from '#shared/text/shellQuote.ts'
 import type { Host } from '#core/hosts/host.ts'
 import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
@@ -71,7 +71,7 @@ async function findMount(
 ): Promise<string> {
   const findIn = (mounts: readonly string[]): string | undefined =>
     mounts
-      .filter((each) => isWithin(path, each) && !isSystemPath(each))
+      .filter((each) => isInFolder(path, each) && !isSystemPath(each))
       .sort((a, b) => b.length - a.length)[0]
   const inSpec = findIn(
     services.flatMap(({ data }) => [

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { AppError } from '#shared/errors.ts'
 import type { Service } from '#shared/model/swarm/service.ts'
 import type { Consequence } from '#shared/state/operation.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { consequence, formatList } from '#core/actions/previewText.ts'
 import { execInContainer } from '#core/docker/containerExec.ts'
 import type { Engine } from '#core/docker/engine.ts'
@@ -66,7 +66,7 @@ export function selectSettings(
   const toName = (path: string): string => posix.relative(folder, posix.resolve(folder, path))
   const files = new Map<string, string>()
   for (const [path, hex] of Object.entries(report.files ?? {}))
-    if (hex !== null && isWithin(posix.resolve(folder, path), folder))
+    if (hex !== null && isInFolder(posix.resolve(folder, path), folder))
       files.set(toName(path), Buffer.from(hex, 'hex').toString('latin1'))
   const lost = new Set<string>()
   const lines = report.lines.filter(({ path }) => files.has(toName(path)))
@@ -88,7 +88,7 @@ export function selectSettings(
   for (const [file, text] of files)
     for (const [, isFolder, name = ''] of text.matchAll(INCLUDE)) {
       const path = posix.resolve(folder, posix.dirname(file), name, isFolder ? '.keep' : '')
-      if (isWithin(path, folder) && !files.has(toName(path))) files.set(toName(path), '')
+      if (isInFolder(path, folder) && !files.has(toName(path))) files.set(toName(path), '')
     }
   if (RULES_FROM_OTHER_FILE.test(files.get('pg_hba.conf') ?? '') && files.delete('pg_hba.conf'))
     lost.add('pg_hba.conf')

@@ -3,7 +3,7 @@
 import { backupLabel, databaseKindOf } from '#shared/databases/databaseStorage.ts'
 import type { Volume } from '#shared/model/data/volume.ts'
 import { isConfigFile, isSystemPath } from '#shared/storage/classifyMount.ts'
-import { bindOptions, cleanPath, isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { bindOptions, cleanPath, isHostPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { findCoverage } from '#shared/storage/pathCoverage.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import { isStandalone, type EngineContainer } from '../../storage/index.ts'
@@ -67,7 +67,7 @@ const toPath = ({ hostPath = '', realPath = null, skipped = [] }: DataInstance) 
 const contains = (outer: DataInstance, inner: DataInstance): boolean =>
   isOnSameDisk(outer, inner) &&
   outer.hostPath !== inner.hostPath &&
-  isWithin(inner.hostPath ?? '', outer.hostPath ?? '') &&
+  isInFolder(inner.hostPath ?? '', outer.hostPath ?? '') &&
   findCoverage(toPath(inner), toPath(outer)).isCovered
 
 const ownersOf = ({ containers = [] }: DataInstance): string[] =>
@@ -162,7 +162,7 @@ export function markContainerDatabases(
               !readOnly &&
               !NON_DATA_TARGET.test(target) &&
               on.hostPath !== undefined &&
-              isWithin(cleanPath(source), on.hostPath),
+              isInFolder(cleanPath(source), on.hostPath),
           ),
       )
       return writers.length === 0 ? on : { ...on, databaseContainers: writers.map(({ name }) => name) }

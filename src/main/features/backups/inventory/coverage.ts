@@ -10,7 +10,7 @@ import type { BackupStore } from '../backupTypes.ts'
 import { backupLabel } from '../databases/databaseImages.ts'
 import type { DestinationStore } from '../storage/destinationStore.ts'
 import { belongsTo, dataIdOf, dataIdOfBackup, type Swarm } from './backupIdentity.ts'
-import { cleanSource, isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanSource, isHostPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { isInBackup } from '#shared/storage/pathCoverage.ts'
 import { localData } from '#shared/model/swarm/service.ts'
 import type { Action, ActionOf } from '#shared/actions/index.ts'
@@ -77,7 +77,7 @@ export function computeCoverage(
     const sources = localData(data).filter(
       (source) =>
         source === database?.dumpedVolume ||
-        !excluded.some((each) => isWithin(data.boundFolders?.[source] ?? source, each) || each === source),
+        !excluded.some((each) => isInFolder(data.boundFolders?.[source] ?? source, each) || each === source),
     )
     if (sources.length === 0 || labels[backupLabel] === 'false') continue
     const nodeIds = dataNodes.get(id) ?? []

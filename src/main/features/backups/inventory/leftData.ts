@@ -1,6 +1,6 @@
 // Relates a backup to a service that runs without its data.
 import { localData } from '#shared/model/swarm/service.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import type { NewBackup } from '../backupTypes.ts'
 import type { SwarmObjects } from './findClusterData.ts'
 
@@ -22,7 +22,7 @@ export function matchLeftData(
       const { sources = localData(data), empty, movedTo } = left
       const isAffected = sources.some((source) =>
         kind === 'volume'
-          ? source === name || isWithin(data.boundFolders?.[source] ?? source, name)
+          ? source === name || isInFolder(data.boundFolders?.[source] ?? source, name)
           : service === name && source === database?.dumpedVolume,
       )
       if (!isAffected) continue

@@ -1,7 +1,7 @@
 // Decides which mounts the backup of a host folder includes, and which paths inside the folder it omits.
 import { backupLabel } from '#shared/databases/databaseStorage.ts'
 import type { Volume } from '#shared/model/data/volume.ts'
-import { isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { isHostPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { findCoverage, type ResolvedPath } from '#shared/storage/pathCoverage.ts'
 import type { SwarmObjects } from './findClusterData.ts'
 import type { DataInstance, DataVolume } from './hostPathData.ts'
@@ -19,7 +19,7 @@ const listHostMounts = (volumes: readonly DataVolume[]): HostMount[] =>
     ),
   )
 
-const isInside = (path: string, folder: string): boolean => path !== folder && isWithin(path, folder)
+const isInside = (path: string, folder: string): boolean => path !== folder && isInFolder(path, folder)
 const isWritten = ({ services }: Volume): boolean => services.some(({ readOnly }) => !readOnly)
 const isMountedBy = ({ services }: Volume, id: string): boolean => services.some((each) => each.id === id)
 

@@ -11,7 +11,7 @@ import { formatPreciseBytes } from '#shared/text/units.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
 import { pluralize } from '#core/actions/previewText.ts'
 import type { StepProgress } from '#core/actions/steps.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { inspectImage } from '#core/docker/api/images.ts'
 import { orNull } from '#core/docker/notFound.ts'
 import type { Engine } from '#core/docker/engine.ts'
@@ -225,7 +225,7 @@ async function findLayout(
   if (kind !== 'postgres' || databaseKindOf(image, {}) !== null) return database
   const { folder } = await readImage()
   const marker = posix.relative(database.mountAt, `${folder}/PG_VERSION`)
-  return isWithin(folder, database.mountAt) ? { ...database, marker } : database
+  return isInFolder(folder, database.mountAt) ? { ...database, marker } : database
 }
 
 /** Finds the database's data folder from the environment variables and volumes that its image declares. */

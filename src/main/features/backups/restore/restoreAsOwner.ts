@@ -3,7 +3,7 @@
 import { posix } from 'node:path'
 import { Readable } from 'node:stream'
 import { AppError } from '#shared/errors.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { execInContainer } from '#core/docker/containerExec.ts'
 import { toAppError } from '#core/docker/toAppError.ts'
 import { batchChunks } from '#core/transfer/compression.ts'
@@ -58,7 +58,7 @@ const EXTRACT = 'umask 0 && tar -xf -'
 const isRestored = ({ path, isFolder }: BackupEntry, { hostPath }: StoredBackup): boolean =>
   !(path === '' && isFolder) &&
   !isReservedName(path.split('/', 1)[0] ?? '') &&
-  !(hostPath?.excluded ?? []).some((each) => isWithin(path, each.path))
+  !(hostPath?.excluded ?? []).some((each) => isInFolder(path, each.path))
 
 const isPostgres = ({ path }: BackupEntry): boolean => posix.basename(path) === 'PG_VERSION'
 

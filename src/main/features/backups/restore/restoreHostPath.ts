@@ -2,7 +2,7 @@
 import { AppError } from '#shared/errors.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { classifyMount } from '#shared/storage/classifyMount.ts'
-import { boundFolderOf, isHostPath, isWithin, bindOptions } from '#shared/storage/hostPaths.ts'
+import { boundFolderOf, isHostPath, isInFolder, bindOptions } from '#shared/storage/hostPaths.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import type { ActionContext } from '#core/actions/defineAction.ts'
 import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
@@ -144,13 +144,13 @@ export async function findHostPathUsers({ source, path, node, backup }: HostPath
     const inner = isHostPath(volume)
       ? volume
       : (boundVolumes.get(volume) ?? boundFolderOf('local', by.options) ?? path)
-    if (inner === path || !isWithin(inner, path)) return []
+    if (inner === path || !isInFolder(inner, path)) return []
     return [{ path: inner.slice(path.length + 1), ifMissing: backup.kind === 'volume' }]
   })
   const keep = [...excluded, ...nested].filter(
     (each, index, all) =>
       all.findIndex((other) => other.path === each.path) === index &&
-      !excluded.some((other) => other.path !== each.path && isWithin(each.path, other.path)),
+      !excluded.some((other) => other.path !== each.path && isInFolder(each.path, other.path)),
   )
   return {
     mounts: groupByVolume(stopped),

@@ -51,7 +51,7 @@ import type { BackupTools } from '../backupTools.ts'
 import { HELPER_IMAGE } from '#core/images/helperImage.ts'
 import { cleanUpScratch } from '#core/containers/scratchContainers.ts'
 import { findScriptImage } from '../scriptImage.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { abortAfter } from '#shared/util/withTimeout.ts'
 import { RestoreState } from './restoreState.ts'
 
@@ -168,7 +168,7 @@ export class VolumeRestore {
     }
     const { summary, expected } = loaded
     const kept = (hostPath?.keep ?? []).filter(({ ifMissing }) => ifMissing !== true)
-    this.#expected = expected.filter((file) => !kept.some(({ path }) => isWithin(file.path, path)))
+    this.#expected = expected.filter((file) => !kept.some(({ path }) => isInFolder(file.path, path)))
     if (staging !== null && inFolder !== null && !isUpload) {
       yield { detail: `Copying the database to ${volume}` }
       await this.#becomeOwner(host, staging, signal)
@@ -231,14 +231,14 @@ export class VolumeRestore {
    */
   async #prepare(host: Host, signal: AbortSignal): Promise<Staging | null> {
     const { volume, share, hostPath, isInPlace } = this.#plan
-    const isInFolder = share !== null || hostPath !== undefined
+    const usesFolder = share !== null || hostPath !== undefined
     const { logins } = this.#tools
     const engine = await host.engine(signal)
     await cleanUpScratch(engine, signal)
     await removeAbandonedStaging(host, logins, signal).catch(() => {
       // Ignore the error: failing to clean up after an earlier restore must not block this restore.
     })
-    const needsStaging = isInPlace || isInFolder
+    const needsStaging = isInPlace || usesFolder
     const image = (await this.#findImage(engine, signal)) ?? (needsStaging ? HELPER_IMAGE : null)
     if (image !== null) {
       const job = this.#createScriptJob(host, { image })
@@ -262,7 +262,7 @@ export class VolumeRestore {
       const staging = newStaging({
         target: volume,
         before: this.state.previousDataName,
-        isShare: isInFolder,
+        isShare: usesFolder,
         ...(target && { host: { path: target.path, workFolder: target.workFolder } }),
         ...(isSquashed ? { isSquashed, image: await findImageWithTar(job, signal) } : { image }),
       })
@@ -271,7 +271,7 @@ export class VolumeRestore {
       if (isSquashed) return staging
       try {
         this.state.assertSucceeded(
-          await (!isInFolder
+          await (!usesFolder
             ? runVolumeScript(job, 'probe', staging, signal)
             : runFolderScript(job, 'prepare', staging, signal)),
         )

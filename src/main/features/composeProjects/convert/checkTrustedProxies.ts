@@ -1,5 +1,5 @@
 // An app trusts its reverse proxy by address. On an overlay network, the proxy's address is in the swarm's pool.
-import { isWithin, overlap } from '#shared/network/addresses.ts'
+import { isInSubnet, overlap } from '#shared/network/addresses.ts'
 import { readRelayedPorts } from '#shared/network/portRelay.ts'
 import { readPorts } from '#shared/services/serviceSettings.ts'
 import { formatList } from '#core/actions/previewText.ts'
@@ -33,7 +33,7 @@ export function findTrustVariables(
     )
     const isAffected =
       ranges.some((range) => subnets.some((subnet) => overlap(range, subnet))) &&
-      !ranges.some((range) => isWithin(nextRange, range))
+      !ranges.some((range) => isInSubnet(nextRange, range))
     return isAffected ? (variable.split('=', 1)[0] ?? []) : []
   })
 }

@@ -1,7 +1,7 @@
 // Hashes the inputs of builds. Each context is read once, however many images are built from it.
 import { createHash, type Hash } from 'node:crypto'
 import { posix } from 'node:path'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { stableStringify } from '#shared/util/json.ts'
 import { isCopiedBy, readDockerfileStages } from '#core/compose/dockerfileStages.ts'
 import { isPlaceholder } from '#core/compose/mountedFiles.ts'
@@ -70,7 +70,7 @@ function startHashes({ target, args, volumes = [] }: ResolvedBuild, dockerfile: 
   const isDestination = (path: string) => written.some(({ destination }) => destination === path)
   const inVolumes = volumes.flatMap((volume) =>
     written.flatMap(({ destination, sources }) =>
-      destination !== null && !isDestination(volume) && isWithin(volume, destination) && sources.length > 0
+      destination !== null && !isDestination(volume) && isInFolder(volume, destination) && sources.length > 0
         ? {
             destination: volume,
             sources: sources.map((each) => posix.join(each, posix.relative(destination, volume))),

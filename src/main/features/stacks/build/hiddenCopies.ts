@@ -2,7 +2,7 @@
 import type { PlanFinding } from '#shared/model/swarm/stack.ts'
 import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { listMounts } from '#shared/services/serviceSettings.ts'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { folderLabel } from '#shared/compose/folderVolumes.ts'
 import type { BuildDigest } from './hashBuilds.ts'
 import type { NamedSpec } from './locateImages.ts'
@@ -14,7 +14,7 @@ export const COPIES_LABEL = 'swarmdeck.copies'
 export const listHiddenCopies = (spec: ServiceSpec, { copies }: Pick<BuildDigest, 'copies'>) =>
   [...copies].flatMap(([target, hash]) => {
     const [{ Type, Source: volume, VolumeOptions } = {}] = listMounts(spec)
-      .filter(({ Target }) => isWithin(target, cleanPath(Target ?? '')))
+      .filter(({ Target }) => isInFolder(target, cleanPath(Target ?? '')))
       .toSorted((a, b) => (b.Target?.length ?? 0) - (a.Target?.length ?? 0))
     const isCompared = hash !== null && VolumeOptions?.Labels?.[folderLabel] !== undefined
     return Type === 'volume' && !isCompared && volume ? { volume, target, hash } : []

@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises'
 import { extract, pack } from 'tar-stream'
 import { z } from 'zod'
 import { isDatabaseFile, withoutLogSuffix } from '#shared/databases/databaseFiles.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { removeContainer } from '#core/containers/scratchContainers.ts'
 import { listContainers, readContainerArchive } from '#core/docker/api/containers.ts'
 import { inspectRawVolume } from '#core/docker/api/volumes.ts'
@@ -63,7 +63,7 @@ export async function copyContainerFiles(
         const isCopied =
           !isDatabaseFile(path) && taken.get(key) === `${size}:${Math.floor(mtime.getTime() / 1000)}`
         const isFolder = type === 'directory'
-        if (nested.some((each) => isWithin(file, each)) || (!isFolder && (!isWritten || isCopied))) {
+        if (nested.some((each) => isInFolder(file, each)) || (!isFolder && (!isWritten || isCopied))) {
           entry.resume()
           continue
         }

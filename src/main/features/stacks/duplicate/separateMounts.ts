@@ -1,6 +1,6 @@
 // Gives a stack's copy its own empty storage.
 import { hostPathOf, isLogFolder, isSystemPath } from '#shared/storage/classifyMount.ts'
-import { cleanSource, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanSource, isInFolder } from '#shared/storage/hostPaths.ts'
 import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import type { LiveMount } from '#core/compose/export/deployedObjectSchemas.ts'
 import { stripStackPrefix } from '#core/compose/export/stackFileKeys.ts'
@@ -37,7 +37,7 @@ export function separateMounts(context: CopyContext, copy: CopyContext['original
     const source = cleanSource(mount.Source)
     // The export omits the options of an anonymous volume.
     if (source === '' || !['bind', 'volume', 'cluster'].includes(Type)) return mount
-    if (Type === 'bind' && !writtenPaths.some((path) => isWithin(source, path))) {
+    if (Type === 'bind' && !writtenPaths.some((path) => isInFolder(source, path))) {
       if (!HARMLESS_PATH.test(source))
         warnings.add(`The copy also mounts ${source} from the node${ReadOnly ? ', read-only' : ''}.`)
       return mount

@@ -2,7 +2,7 @@
 import { listFolderVersions } from '#shared/compose/folderVolumes.ts'
 import type { MountSpec, ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { listMounts } from '#shared/services/serviceSettings.ts'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 
 export interface UpdatedFolder<Service = DesiredService> {
@@ -27,8 +27,8 @@ export function listUpdatedFolders<Service extends { readonly spec: ServiceSpec 
         Target: cleanPath(each.Target ?? ''),
       }))
       const mount = mounts.find(({ Target }) => Target === target)
-      const nested = mounts.filter(({ Target }) => Target !== target && isWithin(Target, target))
-      const isHidden = (path: string) => nested.some(({ Target }) => isWithin(`${target}/${path}`, Target))
+      const nested = mounts.filter(({ Target }) => Target !== target && isInFolder(Target, target))
+      const isHidden = (path: string) => nested.some(({ Target }) => isInFolder(`${target}/${path}`, Target))
       return mount ? { ...version, mount, service, isHidden } : []
     }),
   )

@@ -6,7 +6,7 @@ import {
   isNetworkFileSystem,
   type MountFacts,
 } from '#shared/storage/classifyMount.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { recordOf, type Json } from '#shared/util/json.ts'
 import { toMountFacts } from '#core/state/records/mountsRecord.ts'
 import { mountsOf } from '../../services/index.ts'
@@ -55,7 +55,8 @@ export function findCopy(mount: DataMount, nodeId: string, { volumes, hostPaths 
   return info.kind === 'folder' ? (info.hasContent ? 'data' : 'empty') : info.kind
 }
 
-export const overlaps = (one: string, other: string): boolean => isWithin(one, other) || isWithin(other, one)
+export const overlaps = (one: string, other: string): boolean =>
+  isInFolder(one, other) || isInFolder(other, one)
 
 /** Groups the services in which one writes data that another mounts, directly or through other services. */
 export function groupByData<T extends { readonly mounts: readonly DataMount[] }>(

@@ -5,7 +5,7 @@ import { BEFORE_LABEL } from '#shared/model/swarm/service.ts'
 import type { PlanFinding } from '#shared/model/swarm/stack.ts'
 import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { isSystemPath } from '#shared/storage/classifyMount.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { STACK_IMAGE_LABEL } from '#shared/util/dockerLabels.ts'
 import { withPath } from '#shared/util/json.ts'
 import { readTasks } from '#core/actions/readTasks.ts'
@@ -169,7 +169,7 @@ function mountsProject(
   const folder = normalizeMountSource(source.origin.folder)
   // A relative mount such as ../db can be outside the folder.
   const listed = Object.keys(listings).map((path) => resolveInFolder(folder, path))
-  return paths.some((path) => isWithin(path, folder) || listed.includes(path))
+  return paths.some((path) => isInFolder(path, folder) || listed.includes(path))
 }
 
 const RERUN_REASONS: Record<LastRun, string> = {

@@ -1,7 +1,7 @@
 // Creates a planned host folder. The node may have changed since the plan, so the path is checked again.
 import { AppError } from '#shared/errors.ts'
 import { isNetworkFileSystem, isSystemPath } from '#shared/storage/classifyMount.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { shellLine } from '#shared/text/shellQuote.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
@@ -39,7 +39,7 @@ export async function createMountFolder(
     throw failure('Its share is no longer mounted.', 'Mount the share, then try again.')
   if (info.kind !== 'missing') return
   const dockerRoot = await readDockerRootDir(await host.engine(signal), signal, hostname)
-  if (isSystemPath(info.realPath) || isWithin(info.realPath, dockerRoot))
+  if (isSystemPath(info.realPath) || isInFolder(info.realPath, dockerRoot))
     throw failure(`${info.realPath} belongs to the system.`, 'Mount another folder.')
 
   const attributes = { owner: folder.owner ?? '0', mode: '755' }

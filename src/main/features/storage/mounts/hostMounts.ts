@@ -1,7 +1,7 @@
 // Finds the services and containers that use a host path. Unlike volumes, host paths can overlap.
 import { z } from 'zod'
 import { isSystemPath } from '#shared/storage/classifyMount.ts'
-import { boundFolderOf, isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { boundFolderOf, isHostPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import { labelMap, list, parseRecord, text } from '#core/docker/fieldSchemas.ts'
 import { listVolumes } from '#core/docker/api/volumes.ts'
@@ -54,7 +54,8 @@ export const usesPath = (
   path: string,
   mount: { readonly path: string; readonly readOnly: boolean },
 ): boolean =>
-  isWithin(mount.path, path) || (!mount.readOnly && isWithin(path, mount.path) && !isSystemPath(mount.path))
+  isInFolder(mount.path, path) ||
+  (!mount.readOnly && isInFolder(path, mount.path) && !isSystemPath(mount.path))
 
 /**
  * Returns the entries of `mounts` that use the host path, on whichever node.

@@ -1,6 +1,6 @@
 // Refuses a move if something that does not move along uses its data, on either node.
 import { AppError } from '#shared/errors.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import { MOVE_HELPER_PREFIX } from '#core/containers/scratchContainers.ts'
 import { assertNotRestoring } from '../replaceData/restoreLock.ts'
@@ -24,7 +24,7 @@ export function assertNotMoving(record: MoveRecord, { moves }: MoveTools): void 
     // The cleanup of a reverted move removes its volumes, and must not find this move's data in them.
     if (other.nodes.target.id !== target.id || (isSettled && other.hasAbandonedCopy !== true)) continue
     const data = listReplaced(other).find((a) =>
-      listReplaced(record).some((b) => isWithin(a, b) || isWithin(b, a)),
+      listReplaced(record).some((b) => isInFolder(a, b) || isInFolder(b, a)),
     )
     if (data !== undefined)
       throw conflictError(

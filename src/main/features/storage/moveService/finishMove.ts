@@ -1,7 +1,7 @@
 // Finishes moving a service to another node, after success, failure, cancellation or a crash. If the move
 // reached the `committed` phase, it is completed. Otherwise, it is reverted.
 import { AppError } from '#shared/errors.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { errorMessage } from '#shared/util/errorMessage.ts'
 import { abortAfter } from '#shared/util/withTimeout.ts'
 import type { StepTools } from '#core/actions/acceptedAction.ts'
@@ -127,7 +127,7 @@ export async function* startService(
 /** The volumes and host paths that the services no longer use on the source node. */
 function listRelocated({ volumes, paths = [], boundVolumes = [], sameStorage = [] }: MoveRecord) {
   const left = paths.flatMap(({ path, isLeft }) =>
-    isLeft && !sameStorage.some((folder) => isWithin(path, folder)) ? path : [],
+    isLeft && !sameStorage.some((folder) => isInFolder(path, folder)) ? path : [],
   )
   const bound = boundVolumes.flatMap(({ name, path }) => (left.includes(path) ? name : []))
   return [...volumes, ...[...left, ...bound].map((data) => ({ source: data, target: data }))]

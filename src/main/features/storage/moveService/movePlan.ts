@@ -5,7 +5,7 @@ import type { ActionOf } from '#shared/actions/index.ts'
 import { AppError } from '#shared/errors.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { isIdleRunOnce, localData } from '#shared/model/swarm/service.ts'
-import { isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { isHostPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import { awaitAll } from '#shared/util/awaitAll.ts'
 import type { ActionContext } from '#core/actions/defineAction.ts'
@@ -104,7 +104,7 @@ export async function draftMove(
     const boundVolumes = (bound[side] ??= await listBoundVolumes(engines[side], signal))
     return [...new Set([path, info[side].realPath])].flatMap((folder) =>
       [...findOverlapping(folder, mounts, boundVolumes)].flatMap(([data, users]) =>
-        users.map((user) => ({ ...user, isInside: isWithin(boundVolumes.get(data) ?? data, folder) })),
+        users.map((user) => ({ ...user, isInside: isInFolder(boundVolumes.get(data) ?? data, folder) })),
       ),
     )
   }

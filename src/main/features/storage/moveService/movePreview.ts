@@ -1,7 +1,7 @@
 import { readDatabaseRecord } from '#shared/databases/databaseStateLabels.ts'
 import type { Consequence, CopyEstimate } from '#shared/state/operation.ts'
 import { isNetworkFileSystem } from '#shared/storage/classifyMount.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { formatPreciseBytes } from '#shared/text/units.ts'
 import { consequence, formatList, pluralize } from '#core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '#core/actions/defineAction.ts'
@@ -138,7 +138,7 @@ const listCopiedPaths = ({ paths }: MovePlan): MovePlan['paths'] => {
   const copied = paths.filter(
     ({ use, info }) => use === 'write' || (use === 'read' && info.target.kind === 'missing'),
   )
-  return copied.filter((each) => !copied.some((other) => other !== each && isWithin(each.path, other.path)))
+  return copied.filter((each) => !copied.some((other) => other !== each && isInFolder(each.path, other.path)))
 }
 
 function describePaths(plan: MovePlan): Consequence[] {
@@ -173,7 +173,7 @@ function describePaths(plan: MovePlan): Consequence[] {
       ]
     }
     if (!copied.includes(each)) {
-      if (copied.some((other) => isWithin(path, other.path))) return []
+      if (copied.some((other) => isInFolder(path, other.path))) return []
       if (use === 'disposable')
         return [consequence('idle', `${path} will ${exists ? 'not be copied' : 'start empty'}.`)]
       return [

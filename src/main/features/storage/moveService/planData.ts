@@ -10,7 +10,7 @@ import {
   type HostPathInfo,
   type MountFacts,
 } from '#shared/storage/classifyMount.ts'
-import { isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { isHostPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { findCoverage, type ResolvedPath } from '#shared/storage/pathCoverage.ts'
 import { volumeKind } from '#shared/storage/shareOptions.ts'
 import { recordOf } from '#shared/util/json.ts'
@@ -143,7 +143,7 @@ const isPlainVolume = ({ Driver, Options }: { Driver: string; Options: object })
 /** Throws if a copy of the folder would hold only the mount's data, or only the link that leads to it. */
 export function assertNoLinkBetween(mount: ResolvedPath, folder: ResolvedPath, hostname: string): void {
   const { isCovered, dataPath } = findCoverage(mount, folder)
-  if (!isCovered && (dataPath !== null || isWithin(mount.path, folder.path)))
+  if (!isCovered && (dataPath !== null || isInFolder(mount.path, folder.path)))
     throw conflictError(
       `${mount.path} and ${folder.path} overlap through a symbolic link on ${hostname}.`,
       `Mount ${mount.realPath} and ${folder.realPath} instead.`,
@@ -177,7 +177,7 @@ export function mergePaths(all: readonly PlannedPath[], { source }: MoveNodes['n
       // Setting the folder above a mount point aside would take the mount along.
       if (
         use === 'shared' &&
-        isWithin(path, outer.path) &&
+        isInFolder(path, outer.path) &&
         path.slice(outer.path.length + 1).includes('/') &&
         isNetworkFileSystem(info.target.fileSystem)
       )

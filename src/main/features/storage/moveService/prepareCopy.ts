@@ -5,7 +5,7 @@ import { posix } from 'node:path'
 import { folderLabel, folderSnapshotLabel, listFolderVersions } from '#shared/compose/folderVolumes.ts'
 import { AppError } from '#shared/errors.ts'
 import { isNetworkFileSystem } from '#shared/storage/classifyMount.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { formatPreciseBytes } from '#shared/text/units.ts'
 import { awaitAll } from '#shared/util/awaitAll.ts'
 import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
@@ -172,7 +172,7 @@ class CopyPreparation {
   /** Call this for a folder before the paths inside it. */
   async addPath(planned: PlannedPath): Promise<void> {
     const { path, use, info } = planned
-    const outer = this.#covered.find((folder) => isWithin(path, folder.path))
+    const outer = this.#covered.find((folder) => isInFolder(path, folder.path))
     // The plan does not check read-only folders, and sees no links on a node without a shell.
     if (outer !== undefined && use === 'write') {
       const { path: realPath } = await resolveHostTarget(await this.#job('source', path), path, this.#signal)
@@ -214,7 +214,7 @@ class CopyPreparation {
       )
     const alias = move.record.staged?.find(
       ({ host }) =>
-        host !== undefined && (isWithin(host.path, target.path) || isWithin(target.path, host.path)),
+        host !== undefined && (isInFolder(host.path, target.path) || isInFolder(target.path, host.path)),
     )
     if (alias !== undefined)
       throw conflictError(
@@ -225,8 +225,8 @@ class CopyPreparation {
       (each) =>
         each.use === 'shared' &&
         each.info.source.kind === 'folder' &&
-        isWithin(each.path, path) &&
-        isWithin(each.info.source.realPath, source.path),
+        isInFolder(each.path, path) &&
+        isInFolder(each.info.source.realPath, source.path),
     )
     const keep = shares.map((each) => ({
       path: posix.relative(path, each.path),
@@ -240,7 +240,7 @@ class CopyPreparation {
       before: hasContent ? setAsideFolder(host, this.#stamp) : null,
       keep,
       image: await this.#findImage('target'),
-      isReadOnly: !this.#plan.paths.some((each) => each.use === 'write' && isWithin(each.path, path)),
+      isReadOnly: !this.#plan.paths.some((each) => each.use === 'write' && isInFolder(each.path, path)),
       state: 'staged',
     } satisfies StagedCopy
     saveStagedCopy(move, copy)

@@ -3,7 +3,7 @@ import type { ActionOf } from '#shared/actions/index.ts'
 import { AppError } from '#shared/errors.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { isUpdateInProgress, localData, type Service } from '#shared/model/swarm/service.ts'
-import { isHostPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { isHostPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import { namesNode, ownConstraints } from '#shared/swarm/dataPin.ts'
 import { findPlacementFailure } from '#shared/swarm/placement.ts'
@@ -94,7 +94,7 @@ const listLeftData = ({ withoutData, data }: Service) =>
 const leftSameData = (one: Service, other: Service): boolean =>
   listLeftData(one).some((a) =>
     listLeftData(other).some(
-      (b) => a.node === b.node && (isWithin(a.source, b.source) || isWithin(b.source, a.source)),
+      (b) => a.node === b.node && (isInFolder(a.source, b.source) || isInFolder(b.source, a.source)),
     ),
   )
 

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { AppError } from '#shared/errors.ts'
 import type { KeptPath } from '#shared/storage/backup.ts'
 import { isLogFolder, isSystemPath, type HostPathInfo } from '#shared/storage/classifyMount.ts'
-import { cleanPath, isWithin } from '#shared/storage/hostPaths.ts'
+import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { readDockerRootDir } from '#core/docker/readDockerRootDir.ts'
 import { inFolder, type RunInFolder } from './squashedShare.ts'
 import {
@@ -226,8 +226,8 @@ export async function resolveHostTarget(
     kind === undefined ||
     isRefused(path) ||
     isRefused(real) ||
-    isWithin(real, dockerRoot) ||
-    isWithin(dockerRoot, real)
+    isInFolder(real, dockerRoot) ||
+    isInFolder(dockerRoot, real)
   )
     throw new AppError(
       'input.invalid',

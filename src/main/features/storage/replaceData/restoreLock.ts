@@ -3,7 +3,7 @@
 // same moment, at least one therefore sees the other.
 import { z } from 'zod'
 import { AppError } from '#shared/errors.ts'
-import { isWithin } from '#shared/storage/hostPaths.ts'
+import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { abortAfter } from '#shared/util/withTimeout.ts'
 import { startHelper, type Helper } from '#core/containers/startHelper.ts'
 import { listContainers } from '#core/docker/api/containers.ts'
@@ -41,7 +41,7 @@ async function listHolders(engine: Engine, label: string, data: string, signal: 
   const containers = await listContainers(engine, signal, { filters: { label: [label] }, about })
   return containers
     .map((raw) => parseRecord(containerRecord, raw, about))
-    .filter(({ Labels: { [label]: held } }) => held && (isWithin(held, data) || isWithin(data, held)))
+    .filter(({ Labels: { [label]: held } }) => held && (isInFolder(held, data) || isInFolder(data, held)))
     .map(({ Id, Names, Created, Labels }) => ({
       id: Id,
       name: (Names[0] ?? '').replace(/^\//, ''),

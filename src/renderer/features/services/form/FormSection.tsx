@@ -2,7 +2,7 @@
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useId, useState, type ReactNode } from 'react'
 import { formatPlural } from '#ui/format.ts'
-import { matchesQuery, FormPageContext, isWithin, getFieldChanges, useFormPage } from './formPageContext.ts'
+import { matchesQuery, FormPageContext, isInField, getFieldChanges, useFormPage } from './formPageContext.ts'
 import { hasCustomValue } from './hasCustomValue.ts'
 import classes from './ServiceForm.module.css'
 
@@ -26,7 +26,7 @@ export function FormSection({ title, summary, fields, action, isOpen = false, ch
   const changes = fields.flatMap((field) => getFieldChanges(pageState, field))
   const needsAttention =
     changes.some(([, { conflict }]) => conflict !== null) ||
-    invalidPaths.some((path) => fields.some((field) => isWithin(path, field)))
+    invalidPaths.some((path) => fields.some((field) => isInField(path, field)))
   const hasValues = changes.length > 0 || fields.some((field) => hasCustomValue(pageState, field))
   const [hadValues, setHadValues] = useState(false)
   if (hasValues !== hadValues) setHadValues(hasValues)

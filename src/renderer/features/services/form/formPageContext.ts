@@ -40,10 +40,10 @@ export const getFieldChanges = (
   { marks }: FormPageState,
   field: string,
 ): ReadonlyArray<readonly [path: string, mark: FieldChange]> =>
-  [...marks].filter(([path]) => isWithin(path, field))
+  [...marks].filter(([path]) => isInField(path, field))
 
 /** For example, `ports.0.target` is within `ports`. */
-export const isWithin = (path: string, field: string): boolean =>
+export const isInField = (path: string, field: string): boolean =>
   path === field || path.startsWith(`${field}.`)
 
 export const matchesQuery = (query: string, ...texts: readonly string[]): boolean => {

@@ -10,6 +10,7 @@ import {
   withSetting,
   type SpecNames,
 } from '#shared/services/serviceSettings.ts'
+import { isInField } from './formPageContext.ts'
 import type { FieldErrors } from '#ui/form/validation.ts'
 import { imageParts } from '#ui/format.ts'
 import { formatListItem } from './formatListItem.ts'
@@ -51,7 +52,7 @@ export function computeEdits(baseline: Json, values: FormValues, names: SpecName
     const from = readSetting(baseline, change, names)
     const parsed = serviceChange.safeParse({ ...change, from })
     if (!parsed.success) {
-      const isReported = Object.keys(errors).some((each) => isWithin(each)(path))
+      const isReported = Object.keys(errors).some((each) => isInField(each, path))
       if (!isReported) errors[path] = parsed.error.issues[0]?.message ?? 'This value is not valid.'
     }
     // Do not record a change if the old and new values are equivalent, such as 1024 MiB and 1 GiB.
@@ -60,9 +61,8 @@ export function computeEdits(baseline: Json, values: FormValues, names: SpecName
   const touched = formFields.filter((each) => isTouched(each, before, values))
   const draft = toDraft({ ...values, name: 'any' })
   const draftErrors = 'errors' in draft ? Object.entries(draft.errors) : []
-  const isWithin = (path: string) => (field: string) => path === field || path.startsWith(`${field}.`)
   for (const [path, reason] of draftErrors) {
-    if (touched.some(({ paths }) => paths.some(isWithin(path)))) errors[path] = reason
+    if (touched.some(({ paths }) => paths.some((field) => isInField(path, field)))) errors[path] = reason
   }
   for (const field of touched) add(field.paths[0], { field: field.setting, to: field.read(read, values) })
   for (const field of pairFields) {

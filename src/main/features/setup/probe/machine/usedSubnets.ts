@@ -1,6 +1,6 @@
 // Lists the IPv4 ranges that a server already uses: its addresses, routes, name servers and local Docker networks.
 import type { MachineFacts } from '#shared/model/setup/setup.ts'
-import { isWithin, parseSubnet } from '#shared/network/addresses.ts'
+import { isInSubnet, parseSubnet } from '#shared/network/addresses.ts'
 import type { Host } from '#core/hosts/host.ts'
 import type { ScriptLines } from '#core/hosts/scriptOutputLines.ts'
 import { listNetworks } from '#core/state/read/networks.ts'
@@ -51,4 +51,6 @@ export async function withDockerSubnets(
 }
 
 const withoutRepeats = (all: UsedSubnets): UsedSubnets =>
-  all.filter(({ subnet }, index) => !all.slice(0, index).some((earlier) => isWithin(subnet, earlier.subnet)))
+  all.filter(
+    ({ subnet }, index) => !all.slice(0, index).some((earlier) => isInSubnet(subnet, earlier.subnet)),
+  )
