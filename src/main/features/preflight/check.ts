@@ -10,7 +10,7 @@ import type { ProjectService, ProposedService } from '#core/actions/proposal.ts'
 import type { ResolvedImage } from '#core/images/resolveImage.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import type { HostFolderPlan, MountedTask, PublishedPort } from '../services/index.ts'
-import type { Assessment, AssessmentDeps } from './assessDataLocation.ts'
+import type { Assessment, AssessmentDeps } from './data/assessDataLocation.ts'
 
 /** A running container that has published a port on its node. */
 export interface PortBinding {

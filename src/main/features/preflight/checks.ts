@@ -1,18 +1,18 @@
 // Every check that runs before a service changes. Test a warning in `checks.test.ts`, and a refusal in
 // `refusals.integration.test.ts` and a `hazard*.integration.test.ts`. CONTRIBUTING.md has the recipe.
 import type { Check } from './check.ts'
-import { checkAddresses } from './checkAddresses.ts'
-import { checkAnonymousVolumes } from './checkAnonymousVolumes.ts'
-import { checkBrokerHostname } from './checkBrokerHostname.ts'
-import { checkContainerFiles } from './checkContainerFiles.ts'
-import { checkDatabaseFolder, checkDatabaseMount, checkDatabaseVersion } from './checkDatabases.ts'
-import { checkDatabasePassword, checkDatabaseVariables } from './checkDatabasePassword.ts'
-import { checkDataLocation, checkUnmountedData } from './checkData.ts'
-import { checkFirewall } from './checkFirewall.ts'
-import { checkImage, checkStaleDigest } from './checkImage.ts'
-import { checkOtherServers } from './checkOtherServers.ts'
-import { checkRolledBackPin } from './checkPin.ts'
-import { checkPlacement, checkStartFirst, checkStartInterval } from './checkPlacement.ts'
+import { checkAddresses } from './network/checkAddresses.ts'
+import { checkAnonymousVolumes } from './data/checkAnonymousVolumes.ts'
+import { checkBrokerHostname } from './databases/checkBrokerHostname.ts'
+import { checkContainerFiles } from './data/checkContainerFiles.ts'
+import { checkDatabaseFolder, checkDatabaseMount, checkDatabaseVersion } from './databases/checkDatabases.ts'
+import { checkDatabasePassword, checkDatabaseVariables } from './databases/checkDatabasePassword.ts'
+import { checkDataLocation, checkUnmountedData } from './data/checkData.ts'
+import { checkFirewall } from './network/checkFirewall.ts'
+import { checkImage, checkStaleDigest } from './tasks/checkImage.ts'
+import { checkOtherServers } from './databases/checkOtherServers.ts'
+import { checkRolledBackPin } from './data/checkPin.ts'
+import { checkPlacement, checkStartFirst, checkStartInterval } from './tasks/checkPlacement.ts'
 import {
   checkExposure,
   checkPortConflicts,
@@ -20,34 +20,34 @@ import {
   checkRelayInVm,
   checkRoutingMesh,
   checkUnpinnedPorts,
-} from './checkPorts.ts'
-import { checkRemovedStack } from './checkRemovedStack.ts'
-import { checkRoutes, checkTraefikVersion } from './checkRoutes.ts'
-import { checkSshPorts } from './checkSshPorts.ts'
-import { checkCanary } from './checkCanary.ts'
-import { checkStoppedStack } from './checkStoppedStack.ts'
+} from './network/checkPorts.ts'
+import { checkRemovedStack } from './data/checkRemovedStack.ts'
+import { checkRoutes, checkTraefikVersion } from './network/checkRoutes.ts'
+import { checkSshPorts } from './network/checkSshPorts.ts'
+import { checkCanary } from './tasks/checkCanary.ts'
+import { checkStoppedStack } from './tasks/checkStoppedStack.ts'
 import {
   checkNewShares,
   checkShareLocation,
   checkStaleMount,
   checkUnfinishedRelocation,
-} from './checkShares.ts'
-import { checkUnfilledVolumes } from './checkUnfilledVolumes.ts'
-import { checkWindowsPaths } from './checkWindowsPaths.ts'
+} from './data/checkShares.ts'
+import { checkUnfilledVolumes } from './data/checkUnfilledVolumes.ts'
+import { checkWindowsPaths } from './data/checkWindowsPaths.ts'
 import {
   checkDomainOwners,
   checkHiddenPaths,
   checkPrivateNetwork,
   checkProxyNetwork,
-} from './checkDomains.ts'
-import { checkExistingData } from './checkExistingData.ts'
-import { checkHiddenFiles } from './checkHiddenFiles.ts'
-import { checkEmptiedMounts, checkRenamedData } from './checkProjectMounts.ts'
-import { checkSplitFolders } from './checkSplitFolders.ts'
-import { checkHostGateway } from './checkHostGateway.ts'
-import { checkHostPaths } from './checkHostPaths.ts'
-import { checkPortHolders } from './checkPortHolders.ts'
-import { checkMigrations } from './checkMigrations.ts'
+} from './network/checkDomains.ts'
+import { checkExistingData } from './data/checkExistingData.ts'
+import { checkHiddenFiles } from './data/checkHiddenFiles.ts'
+import { checkEmptiedMounts, checkRenamedData } from './data/checkProjectMounts.ts'
+import { checkSplitFolders } from './data/checkSplitFolders.ts'
+import { checkHostGateway } from './network/checkHostGateway.ts'
+import { checkHostPaths } from './data/checkHostPaths.ts'
+import { checkPortHolders } from './network/checkPortHolders.ts'
+import { checkMigrations } from './databases/checkMigrations.ts'
 
 export const CHECKS: readonly Check[] = [
   checkStoppedStack,

@@ -1,5 +1,5 @@
 // The checks that run before any service changes.
-export { getStorageFingerprint } from './assessDataLocation.ts'
+export { getStorageFingerprint } from './data/assessDataLocation.ts'
 export type {
   FileCopy,
   PlannedProjectService,
@@ -7,17 +7,17 @@ export type {
   PreflightContext,
   PreflightProblem,
 } from './check.ts'
-export { checkContainerFiles } from './checkContainerFiles.ts'
-export { FILE_CODES } from './fileRisk.ts'
-export { assertCanRestart } from './checkOtherServers.ts'
-export { listTaskContainers, readChanges, type TaskContainer } from './findContainerFiles.ts'
-export { checkSshPorts } from './checkSshPorts.ts'
-export { assertNotStopped } from './checkStoppedStack.ts'
-export { findReplacedServers } from './databaseServer.ts'
-export { findBusyMounts } from './findBusyMounts.ts'
-export { findDataNodes } from './findDataNodes.ts'
-export { searchVolume } from './findAnonymousData.ts'
+export { checkContainerFiles } from './data/checkContainerFiles.ts'
+export { FILE_CODES } from './data/fileRisk.ts'
+export { assertCanRestart } from './databases/checkOtherServers.ts'
+export { listTaskContainers, readChanges, type TaskContainer } from './data/findContainerFiles.ts'
+export { checkSshPorts } from './network/checkSshPorts.ts'
+export { assertNotStopped } from './tasks/checkStoppedStack.ts'
+export { findReplacedServers } from './databases/databaseServer.ts'
+export { findBusyMounts } from './databases/findBusyMounts.ts'
+export { findDataNodes } from './data/findDataNodes.ts'
+export { searchVolume } from './data/findAnonymousData.ts'
 export { assertAccepted, dataAtRiskError, listRisks, toPlanFindings } from './refusal.ts'
 export { createPreflightContext, runPreflight, type PreflightResult } from './runPreflight.ts'
-export { CONVERT_HINT } from './checkPortHolders.ts'
-export { listMovingShares } from './checkShares.ts'
+export { CONVERT_HINT } from './network/checkPortHolders.ts'
+export { listMovingShares } from './data/checkShares.ts'

@@ -4,7 +4,7 @@ import { ACCEPT_DATA_LOSS, ACCEPT_OUTAGE } from '#shared/fix.ts'
 import type { DataRisk, Risks } from '#shared/model/data/dataRisk.ts'
 import { planFinding, type PlanFinding } from '#shared/model/swarm/stack.ts'
 import type { PreflightProblem } from './check.ts'
-import { DATA_LOCATION_CODE } from './checkData.ts'
+import { DATA_LOCATION_CODE } from './data/checkData.ts'
 
 export interface Consent {
   readonly isRule: boolean
