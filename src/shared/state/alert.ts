@@ -1,5 +1,7 @@
 // Alert rules, notification channels and alerts.
 import { z } from 'zod'
+import { DAY_MS } from '../util/unitSizes.ts'
+import { formatRoughDuration } from '../text/times.ts'
 import { toStackResources, type StackResource, type StackResources } from '../access/stackScope.ts'
 import { channelSettings, endpointWith, findMissingCredentials, webAddress } from './channelEndpoint.ts'
 import { healthReason } from './cluster.ts'
@@ -200,7 +202,5 @@ export const isOpenAndUnmuted = ({ endedAt, mutedUntil }: Alert, now: number): b
 /** How long the problem itself lasted, such as `12 min`. */
 export function formatAlertDuration({ since, endedAt, period }: Alert): string {
   const ms = Date.parse(period?.to ?? endedAt ?? since) - Date.parse(period?.from ?? since)
-  const minutes = Math.max(1, Math.round(ms / 60_000))
-  if (minutes < 120) return `${minutes} min`
-  return minutes < 48 * 60 ? `${Math.round(minutes / 60)} h` : `${Math.round(minutes / 1440)} d`
+  return ms < 2 * DAY_MS ? formatRoughDuration(ms) : `${Math.round(ms / DAY_MS)} d`
 }

@@ -14,7 +14,8 @@ import { isIdle, readReplicas, type ReplicaRules } from '../state/health/replica
 import { getSlotKey } from '../state/taskOrder.ts'
 import { STOPPED_CONSTRAINT } from '#shared/model/swarm/stoppedService.ts'
 import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
-import { formatTimeout, STALL_TIMEOUT_MS } from '../jobs/timeouts.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
+import { STALL_TIMEOUT_MS } from '../jobs/timeouts.ts'
 import { StallTimer, type Nodes, type PollStatus } from './progressPoller.ts'
 import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
 
@@ -148,7 +149,7 @@ export class ServiceConvergence {
     return finalStatus(
       'failed',
       counts,
-      `No progress for ${formatTimeout(timeoutMs)}: ${describeStall(snapshot, counts)}`,
+      `No progress for ${formatRoughDuration(timeoutMs)}: ${describeStall(snapshot, counts)}`,
     )
   }
 

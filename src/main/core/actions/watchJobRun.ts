@@ -3,11 +3,12 @@ import { isDeepStrictEqual } from 'node:util'
 import { isJob } from '#shared/model/swarm/service.ts'
 import type { Task } from '#shared/model/swarm/task.ts'
 import { pause } from '#shared/util/pause.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
 import type { Engine } from '../docker/engine.ts'
 import { EARLY_EXIT, selectUpdatable } from '../state/health/pausedUpdate.ts'
 import { readReplicas } from '../state/health/replicas.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
-import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../jobs/timeouts.ts'
+import { JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../jobs/timeouts.ts'
 import type { ServiceSnapshot } from './serviceConvergence.ts'
 import { StallTimer, type PollStatus } from './progressPoller.ts'
 import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
@@ -117,9 +118,10 @@ export class JobRun {
     const state = isRunning ? `The job is running${onNodes(running, nodes)}` : describeWait(snapshot)
     const timeoutMs =
       STALL_TIMEOUT_MS + this.#stall.pullMs + (snapshot.spec.TaskTemplate?.RestartPolicy?.Delay ?? 0) / 1e6
-    if (idleMs >= timeoutMs) return end('failed', `No progress for ${formatTimeout(timeoutMs)}. ${state}`)
+    if (idleMs >= timeoutMs)
+      return end('failed', `No progress for ${formatRoughDuration(timeoutMs)}. ${state}`)
     if (nowMs - this.#startedAt >= JOB_TIMEOUT_MS) {
-      const timeout = formatTimeout(JOB_TIMEOUT_MS)
+      const timeout = formatRoughDuration(JOB_TIMEOUT_MS)
       return end(
         'failed',
         `The job did not finish within ${timeout}. Swarmdeck is no longer waiting, but has not stopped the job. ${state}`,

@@ -2,6 +2,7 @@
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
 import { AppError } from '#shared/errors.ts'
 import { decodeUtf16 } from '#shared/text/utf16.ts'
+import { formatUtcTime } from '#shared/text/times.ts'
 
 export const MAX_PEM_LENGTH = 100_000
 
@@ -79,7 +80,7 @@ export function readCertificate(input: Pem): Certificate {
 }
 
 export function checkDates({ validFrom, validTo }: Certificate): void {
-  const format = (date: Date) => `${date.toISOString().slice(0, 16).replace('T', ' ')} UTC`
+  const format = (date: Date) => formatUtcTime(date.toISOString())
   if (validTo.getTime() < Date.now())
     throw invalid('certificate', `This certificate expired on ${format(validTo)}.`, 'Use a newer one.')
   if (validFrom.getTime() > Date.now())

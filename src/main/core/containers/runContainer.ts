@@ -3,7 +3,8 @@
 import { z } from 'zod'
 import { AppError } from '#shared/errors.ts'
 import { pause } from '#shared/util/pause.ts'
-import { formatTimeout, RETRY_TIMEOUT_MS } from '../jobs/timeouts.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
+import { RETRY_TIMEOUT_MS } from '../jobs/timeouts.ts'
 import type { StepProgress } from '../actions/steps.ts'
 import { parseRecord, text } from '../docker/fieldSchemas.ts'
 import { inspectContainer, readContainerLogs } from '../docker/api/containers.ts'
@@ -62,7 +63,7 @@ export async function* runContainer(
     const { State } = parseRecord(inspectSchema, response, about)
     if (State.Status !== 'exited' && State.Status !== 'dead') {
       if (attempt.elapsedMs() <= RUN_TIMEOUT_MS) continue
-      const limit = formatTimeout(RUN_TIMEOUT_MS)
+      const limit = formatRoughDuration(RUN_TIMEOUT_MS)
       throw new AppError(
         'timeout',
         `The helper container for ${about} on ${host.address} did not finish within ${limit}.`,

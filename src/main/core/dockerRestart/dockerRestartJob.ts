@@ -1,7 +1,6 @@
 // Starts, monitors and stops a job that runs on a node while Docker is stopped. The job survives lost connections.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '#shared/errors.ts'
-import { formatTimeout } from '../jobs/timeouts.ts'
 import type { StepProgress } from '../actions/steps.ts'
 import type { Shell } from '../hosts/host.ts'
 import type { Job } from './dockerRestartScript.ts'
@@ -9,6 +8,7 @@ import { retryTransient } from './retryTransient.ts'
 import { type JobStatus, type WorkDir, createWorkDir } from './workDir.ts'
 import { pause } from '#shared/util/pause.ts'
 import { abortAfter } from '#shared/util/withTimeout.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
 
 /** How long the node may be unreachable while its job runs. */
 export const RECONNECT_TIMEOUT_MS = 10 * 60_000
@@ -136,7 +136,7 @@ export class DockerRestartJob {
         await this.#requestStop(workDir)
         throw new AppError(
           'timeout',
-          `The job that restarts Docker on ${this.machine} made no progress for ${formatTimeout(PHASE_TIMEOUT_MS)}. Last status: ${phaseLabels[result.phase] ?? result.phase}.`,
+          `The job that restarts Docker on ${this.machine} made no progress for ${formatRoughDuration(PHASE_TIMEOUT_MS)}. Last status: ${phaseLabels[result.phase] ?? result.phase}.`,
           { hint: 'Log in to the node, check its disk and run “systemctl status docker”.' },
         )
       }

@@ -1,6 +1,7 @@
 // Timeouts for Docker operations.
 import { AppError } from '#shared/errors.ts'
 import { MINUTE_MS } from '#shared/util/unitSizes.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
 
 /** By default, an operation fails after making no progress for this long. */
 export const STALL_TIMEOUT_MS = 10 * MINUTE_MS
@@ -17,17 +18,14 @@ export const CONNECTION_TIMEOUT_MS = 30 * MINUTE_MS
  */
 export const RETRY_TIMEOUT_MS = 24 * 60 * MINUTE_MS
 
-export const formatTimeout = (ms: number): string =>
-  ms < 120 * MINUTE_MS ? `${Math.round(ms / MINUTE_MS)} min` : `${Math.round(ms / (60 * MINUTE_MS))} h`
-
 export const stallError = (ms: number, waitingFor: string): AppError =>
-  new AppError('timeout', `No progress for ${formatTimeout(ms)}: ${waitingFor}.`, {
+  new AppError('timeout', `No progress for ${formatRoughDuration(ms)}: ${waitingFor}.`, {
     hint: 'Swarmdeck stopped waiting, but Docker may still finish. Fix the cause, then check the result.',
   })
 
 export const unreachableError = (ms: number, reason: string, lastState = ''): AppError =>
   new AppError(
     'timeout',
-    `The cluster was unreachable for ${formatTimeout(ms)}: ${reason.replace(/\.$/, '')}.${lastState === '' ? '' : ` Last known state: ${lastState}.`}`,
+    `The cluster was unreachable for ${formatRoughDuration(ms)}: ${reason.replace(/\.$/, '')}.${lastState === '' ? '' : ` Last known state: ${lastState}.`}`,
     { hint: 'Docker may have finished the change. Restore the connection, then check the result.' },
   )

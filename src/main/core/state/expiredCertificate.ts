@@ -1,5 +1,6 @@
 // Parses Docker's error for an expired node certificate. A node renews its certificate while it can reach a
 // manager. If it is offline for longer than the validity period (90 days by default), renewal fails.
+import { formatUtcTime } from '#shared/text/times.ts'
 
 const EXPIRED_PATTERN = /certificate \(\d+ - \S+\) not valid after (.+?), and it is currently (.+?): /
 
@@ -18,7 +19,5 @@ export function describeExpiredCertificate(error: string): string | null {
 /** Turns `Sat, 31 Jan 2026 10:00:00 UTC` into `2026-01-31 10:00 UTC`. Returns an unparsable date unchanged. */
 function formatToMinute(date: string): string {
   const time = Date.parse(date)
-  if (Number.isNaN(time)) return date
-  const iso = new Date(time).toISOString()
-  return `${iso.slice(0, 10)} ${iso.slice(11, 16)} UTC`
+  return Number.isNaN(time) ? date : formatUtcTime(new Date(time).toISOString())
 }

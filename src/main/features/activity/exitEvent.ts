@@ -1,5 +1,6 @@
 // Builds the activity event for an unexpected task exit. Consecutive exits share one event.
 import type { SwarmEvent } from '#shared/state/cluster.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
 import type { Exit } from '#core/state/health/restarts.ts'
 
 export interface ExitEventContext {
@@ -16,7 +17,7 @@ export function toExitEvent(exit: Exit, { service, at, node, series }: ExitEvent
   const times = Number(series?.attributes['times'] ?? 0) + 1
   const since = series?.attributes['since'] ?? new Date(at).toISOString()
   const description = describeExit(exit, node)
-  const summary = `failed ${times} times in ${formatDuration(at - Date.parse(since))}`
+  const summary = `failed ${times} times in ${formatRuntime(at - Date.parse(since))}`
   return {
     id: series?.id ?? `exit-${exit.taskId}`,
     at: new Date(at).toISOString(),
@@ -37,7 +38,7 @@ export function toExitEvent(exit: Exit, { service, at, node, series }: ExitEvent
 
 function describeExit({ ran, why, cause, startedAt, at }: Exit, node: string | undefined): string {
   const on = node === undefined ? '' : ` on ${node}`
-  const after = startedAt === null ? '' : ` after ${formatDuration(at - startedAt)}`
+  const after = startedAt === null ? '' : ` after ${formatRuntime(at - startedAt)}`
   if (typeof cause === 'object') return `exited with code ${cause.code}${after}${on}`
   if (cause === 'outOfMemory') return `ran out of memory${after}${on}`
   if (cause === 'completed') return `exited on its own (exit code 0)${after}${on}`
@@ -46,8 +47,7 @@ function describeExit({ ran, why, cause, startedAt, at }: Exit, node: string | u
 }
 
 /** For example, `43 s`, `12 min` or `3 h`. */
-function formatDuration(ms: number): string {
+function formatRuntime(ms: number): string {
   const seconds = Math.max(1, Math.round(ms / 1000))
-  if (seconds < 120) return `${seconds} s`
-  return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`
+  return seconds < 120 ? `${seconds} s` : formatRoughDuration(ms)
 }

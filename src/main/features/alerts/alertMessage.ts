@@ -164,7 +164,10 @@ function formatBody(
   const [first] = notifications
   if (first !== undefined && notifications.length === 1) {
     const { remedy, since, period } = first.alert
-    return truncate(describe(first) || (remedy ?? `Since ${formatTime(period?.from ?? since)}.`), maxLength)
+    return truncate(
+      describe(first) || (remedy ?? `Since ${formatLocalTime(period?.from ?? since)}.`),
+      maxLength,
+    )
   }
   const lines: string[] = []
   let remaining = maxLength
@@ -184,14 +187,15 @@ function describeCause({
   alert: { because, impact, since, period },
   isReminder = false,
 }: AlertNotification): string {
-  const age = isReminder || isLate(since) ? `Unresolved since ${formatTime(period?.from ?? since)}.` : ''
+  const age = isReminder || isLate(since) ? `Unresolved since ${formatLocalTime(period?.from ?? since)}.` : ''
   return toLine(`${impact?.summary ?? toSentences(because)} ${age}`)
 }
 
 function describeEnd({ alert, isMissed = false, isUnconfirmed }: AlertNotification): string {
   if (isUnconfirmed) return 'It was not checked for a while, and has now recovered.'
   const endedAt = alert.endedAt ?? alert.since
-  const end = isMissed || isLate(endedAt) ? ` and ended at ${formatTime(alert.period?.to ?? endedAt)}` : ''
+  const end =
+    isMissed || isLate(endedAt) ? ` and ended at ${formatLocalTime(alert.period?.to ?? endedAt)}` : ''
   const missed = isMissed ? `This alert could not be sent earlier. ${toSentences(alert.because)}` : ''
   return toLine(`It lasted ${formatAlertDuration(alert)}${end}. ${missed}`)
 }
@@ -203,7 +207,7 @@ export const truncate = (text: string, maxLength: number): string =>
   text.length <= maxLength ? text : `${text.slice(0, maxLength - 1).replace(/\p{Surrogate}$/u, '')}…`
 
 /** Local time, such as `23:14 GMT+1`. Includes the date if it is not today. */
-function formatTime(at: string): string {
+function formatLocalTime(at: string): string {
   const date = new Date(at)
   const isToday = date.toDateString() === new Date().toDateString()
   return date.toLocaleString('en-GB', {

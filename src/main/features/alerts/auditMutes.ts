@@ -1,5 +1,6 @@
 import type { Caller } from '#shared/contract/index.ts'
 import { NO_CLUSTER, UNTIL_RESOLVED } from '#shared/state/alert.ts'
+import { formatUtcTime } from '#shared/text/times.ts'
 import type { Core } from '#core/core.ts'
 import { addAuditEntry } from '#core/store/addAuditEntry.ts'
 
@@ -15,7 +16,7 @@ export const createMuteAuditor =
   ): void => {
     for (const [id, group] of Map.groupBy(muted, ({ connectionId }) => connectionId)) {
       const [first, ...others] = new Set(group.map(({ text }) => text))
-      const end = until === UNTIL_RESOLVED ? 'resolved' : `${until?.slice(0, 16).replace('T', ' ')} UTC`
+      const end = until === UNTIL_RESOLVED ? 'resolved' : formatUtcTime(until ?? '')
       addAuditEntry(store.audit, caller, id === NO_CLUSTER ? null : clusters.connection(id), {
         what: 'setting.mute',
         text: until === null ? 'unmuted' : 'muted',

@@ -153,7 +153,10 @@ function parseWindow(texts: readonly string[], stepHours: number, hasDays: boole
     )
   const length = Math.ceil(((to.hour - from.hour + 24) % 24) / stepHours)
   const hours = Array.from({ length }, (_, index) => (from.hour + index * stepHours) % 24)
-  return { field: sortedUnique(hours).join(), words: `from ${formatTime(from)} to ${formatTime(to)}` }
+  return {
+    field: sortedUnique(hours).join(),
+    words: `from ${formatTimeOfDay(from)} to ${formatTimeOfDay(to)}`,
+  }
 }
 
 interface Days {
@@ -201,7 +204,7 @@ function parseTimesOfDay(text: string, startDate?: string): ParsedSchedule | nul
       throw invalidSchedule('Enter two different times of day, such as “twice a day at 6 and 18”.')
     return {
       cron: `${minute} ${hours.join()} ${days.fields}`,
-      words: `${days.words} at ${formatList(hours.map((hour) => formatTime({ hour, minute })))}`,
+      words: `${days.words} at ${formatList(hours.map((hour) => formatTimeOfDay({ hour, minute })))}`,
       ...(everyDays !== undefined && { interval: { unit: 'days', count: everyDays, startDate } }),
     }
   }
@@ -342,7 +345,7 @@ function resolveHours(times: readonly Time[]): Time[] {
   return resolved
 }
 
-export const formatTime = ({ hour, minute }: Pick<Time, 'hour' | 'minute'>): string =>
+export const formatTimeOfDay = ({ hour, minute }: Pick<Time, 'hour' | 'minute'>): string =>
   `${String(hour).padStart(2, '0')}:${String(minute).padStart(2, '0')}`
 
 const formatList = (items: readonly string[]): string => items.join(', ').replace(/, (?=[^,]*$)/, ' and ')

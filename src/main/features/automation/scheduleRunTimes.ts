@@ -2,7 +2,7 @@
 import { Cron } from 'croner'
 import type { Schedule } from '#shared/state/automation.ts'
 import { DAY_MS, MINUTE_MS } from '#shared/util/unitSizes.ts'
-import { formatTime, invalidSchedule, parseSchedule } from './parseSchedule.ts'
+import { formatTimeOfDay, invalidSchedule, parseSchedule } from './parseSchedule.ts'
 
 type Timing = Omit<Schedule, 'words'>
 
@@ -22,7 +22,7 @@ export function readSchedule(text: string, timeZone: string, now = new Date()): 
     interval.startDate ?? localDate(unit === 'days' ? next : now, timeZone),
   )
   const [minute = 0, hour = 0] = cron.split(' ').map(Number)
-  const startTime = unit === 'minutes' ? ` ${formatTime({ hour, minute })}` : ''
+  const startTime = unit === 'minutes' ? ` ${formatTimeOfDay({ hour, minute })}` : ''
   return {
     cron,
     // Include the start date in the text. Otherwise editing the rule would restart the interval from the day of

@@ -17,7 +17,6 @@ export { startNewCluster, waitForLeadership } from './recovery/forceNewClusterHe
 export { createOverlayRepair } from './restore/overlayRepair.ts'
 export { changeSwarm, isAutolocked, readSwarm } from './rawSwarm.ts'
 export { findStaleAddress } from './recovery/staleAddress.ts'
-export { formatUtcTime } from './recovery/recoveryContext.ts'
 export { restart } from './engine/restartEngine.ts'
 export { readUnlockKey } from './keys/unlockKey.ts'
 

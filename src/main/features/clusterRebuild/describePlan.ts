@@ -2,12 +2,13 @@
 import { parseBuiltImage } from '#shared/apps/localImages.ts'
 import { isApp } from '#shared/apps/appStateLabels.ts'
 import { isHostPath } from '#shared/storage/hostPaths.ts'
+import { formatUtcTime } from '#shared/text/times.ts'
 import { consequence, pluralize } from '#core/actions/previewText.ts'
 import { imageOf } from '#core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'
 import { isTemporary } from '../backups/index.ts'
 import type { DefinitionPlan } from './planClusterRestore.ts'
-import { describeList, describePlacement, formatTime, type RebuildPlan } from './rebuildPlan.ts'
+import { describeList, describePlacement, type RebuildPlan } from './rebuildPlan.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import { describeRestores } from './restoreVolumes.ts'
 
@@ -35,7 +36,7 @@ export function describePlan(
   const olderData = data.restores.flatMap(({ backup: { name, node, createdAt } }) =>
     createdAt < definition.createdAt &&
     gaps.some((gap) => gap.kind === 'data' && [name, `volumes of ${node}`].includes(gap.name))
-      ? `${name} will be restored from an earlier backup, of ${formatTime(createdAt)}.`
+      ? `${name} will be restored from an earlier backup, of ${formatUtcTime(createdAt)}.`
       : [],
   )
   const pathCount = new Set(data.restores.map(({ volume }) => volume).filter(isHostPath)).size
@@ -46,7 +47,7 @@ export function describePlan(
   return {
     title:
       definition.stack === null ? `Restore ${definition.cluster}?` : `Restore stack ${definition.stack}?`,
-    intro: `Restores ${pluralize(services.length, 'service')}${restored} from ${formatTime(definition.createdAt)} to ${tools.connection.name}.`,
+    intro: `Restores ${pluralize(services.length, 'service')}${restored} from ${formatUtcTime(definition.createdAt)} to ${tools.connection.name}.`,
     result: `Restored ${pluralize(services.length, 'service')}${restored}${unchanged}`,
     consequences: [
       ...plan.fit.notes,

@@ -7,12 +7,13 @@ import { isNetworkFileSystem } from '#shared/storage/classifyMount.ts'
 import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { shareAddress } from '#shared/storage/shareOptions.ts'
 import { shellLine } from '#shared/text/shellQuote.ts'
+import { formatUtcTime } from '#shared/text/times.ts'
 import { consequence } from '#core/actions/previewText.ts'
 import { describeBackup, type DefinitionData, type PlannedData, type StoredBackup } from '../backups/index.ts'
 import { inspectOnNode, readHostPathState } from './hostPathState.ts'
 import type { NodeMapping } from './nodeMapping.ts'
 import { journalKey } from './rebuildJournal.ts'
-import { describeList, formatTime } from './rebuildPlan.ts'
+import { describeList } from './rebuildPlan.ts'
 import type { PlanContext } from './rebuildTools.ts'
 import { readVolumeState, type VolumeRestore } from './restoreVolumes.ts'
 
@@ -203,7 +204,7 @@ export async function planData({ definition, saved, mapping }: DataInput, contex
         consequence(
           'ok',
           `${restore.backup.name} will be restored into ${addressOf(restore)} if that share is empty.`,
-          `Backed up at ${formatTime(restore.backup.createdAt)}. If the share already contains files, it will not be changed.`,
+          `Backed up at ${formatUtcTime(restore.backup.createdAt)}. If the share already contains files, it will not be changed.`,
         ),
       ),
       ...describeList(

@@ -86,5 +86,3 @@ export function describePlacement(before: RawSpec, after: RawSpec): Consequence[
     ? []
     : [consequence('busy', `${after.Name}’s constraints will change.`, `Before: ${from}. After: ${to}.`)]
 }
-
-export const formatTime = (iso: string): string => `${iso.slice(0, 16).replace('T', ' ')} UTC`

@@ -20,9 +20,9 @@ import {
 import { createVolume, type DriverConfig } from '../storage/index.ts'
 import { readHostPathState, type RestoredHostPath } from './hostPathState.ts'
 import { journalKey } from './rebuildJournal.ts'
-import { formatTime } from './rebuildPlan.ts'
 import type { RebuildContext, RebuildTools } from './rebuildTools.ts'
 import { bindOptions } from '#shared/storage/hostPaths.ts'
+import { formatUtcTime } from '#shared/text/times.ts'
 import { inspectRawVolume } from '#core/docker/api/volumes.ts'
 import { orNull } from '#core/docker/notFound.ts'
 
@@ -174,7 +174,7 @@ export function describeRestores(restores: readonly VolumeRestore[], tools: Rebu
         consequence(
           backup.empty === true ? 'warn' : 'ok',
           `${backup.name} will be restored on ${node.hostname}${(hostPath?.path ?? volume) === backup.name ? '' : `, into ${hostPath?.path ?? volume}`}.`,
-          `Backed up on ${backup.node} at ${formatTime(backup.createdAt)}, ${backup.empty === true ? 'empty' : formatPreciseBytes(backup.bytes)}.`,
+          `Backed up on ${backup.node} at ${formatUtcTime(backup.createdAt)}, ${backup.empty === true ? 'empty' : formatPreciseBytes(backup.bytes)}.`,
         ),
       ),
     ...[...byNode]

@@ -4,6 +4,7 @@ import type { ActionOf } from '#shared/actions/index.ts'
 import { formatMajorVersion } from '#shared/databases/databaseEngines.ts'
 import type { StoredData } from '#shared/databases/databaseStateLabels.ts'
 import { AppError } from '#shared/errors.ts'
+import { formatUtcTime } from '#shared/text/times.ts'
 import { consequence } from '#core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '#core/actions/defineAction.ts'
 import type { RawService } from '#core/state/read/rawService.ts'
@@ -52,7 +53,7 @@ export const switchVersion = defineAction<'database.switch'>({
       consequences: [
         consequence(
           'bad',
-          `${name} will use the volume ${target.volume}, which has data up to ${target.until.slice(0, 16).replace('T', ' ')} UTC.`,
+          `${name} will use the volume ${target.volume}, which has data up to ${formatUtcTime(target.until)}.`,
           'Data written since then is not in that volume.',
         ),
         ...(target.node === current.node

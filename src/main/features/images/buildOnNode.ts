@@ -4,12 +4,12 @@ import { isLocalImage } from '#shared/apps/localImages.ts'
 import { AppError } from '#shared/errors.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { runWithTimeout } from '#shared/util/withTimeout.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
 import type { StepProgress } from '#core/actions/steps.ts'
 import { streamOutput } from '#core/actions/streamOutput.ts'
 import { tagImage } from '#core/docker/api/images.ts'
 import type { Engine } from '#core/docker/engine.ts'
-import { formatTimeout } from '#core/jobs/timeouts.ts'
 import { checkRegistry, ensureDigest, pushToRegistry } from './distribution/distributeImage.ts'
 
 const BUILD_TIMEOUT_MS = 60 * 60_000
@@ -46,7 +46,7 @@ export async function* buildOnNode(
   if (!isLocal) await checkRegistry(engine, image, login, stop)
   const tag = toUniqueTag(image)
   const timeoutError = (): never => {
-    throw new AppError('timeout', `The build took longer than ${formatTimeout(BUILD_TIMEOUT_MS)}.`)
+    throw new AppError('timeout', `The build took longer than ${formatRoughDuration(BUILD_TIMEOUT_MS)}.`)
   }
   yield* streamOutput((log) =>
     runWithTimeout(stop, BUILD_TIMEOUT_MS, (signal) => build(engine, tag, log, signal), timeoutError),

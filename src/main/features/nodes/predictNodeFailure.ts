@@ -19,6 +19,7 @@ import {
   suggestQuorumFix,
 } from './failureImpact.ts'
 import { usesShareOn } from '#shared/storage/fileServer.ts'
+import { formatUtcTime } from '#shared/text/times.ts'
 
 const toDrainContext = ({ nodes, services, tasks }: FailureAnalysisState, node: SwarmNode): DrainContext => ({
   node,
@@ -237,7 +238,7 @@ function dataFindings(
     listData(true).flatMap(({ service, text }) => {
       const at = latestBackups.get(service) ?? null
       if ((at !== null) !== hasBackup) return []
-      return at === null ? text : `${text} (last backup: ${formatUtcMinute(at)})`
+      return at === null ? text : `${text} (last backup: ${formatUtcTime(at)})`
     }),
   )
   const others = formatList(
@@ -271,9 +272,6 @@ function dataFindings(
         ]),
   ]
 }
-
-/** Formats an ISO timestamp as `2026-01-31 10:00 UTC`. */
-const formatUtcMinute = (at: string): string => `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`
 
 /** Docker does not reschedule a job's tasks when their node goes down. */
 function jobFindings(moves: readonly ServiceMove[]): FailureFinding[] {

@@ -9,9 +9,10 @@ import {
   type Service,
 } from '#shared/model/swarm/service.ts'
 import { shellLine } from '#shared/text/shellQuote.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
 import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import { consequence, pluralize } from '#core/actions/previewText.ts'
-import { formatTimeout, JOB_TIMEOUT_MS } from '#core/jobs/timeouts.ts'
+import { JOB_TIMEOUT_MS } from '#core/jobs/timeouts.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import { type RawService, type RawSpec, readService } from '#core/state/read/rawService.ts'
 import { normalizeService } from '#core/state/records/serviceRecord.ts'
@@ -136,7 +137,7 @@ function runOncePreview({ service }: ServiceContext): PreviewBody {
       consequence(
         'busy',
         `${tasks} to completion.`,
-        `Swarmdeck will wait up to ${formatTimeout(JOB_TIMEOUT_MS)} for the exit code and the last lines of output.`,
+        `Swarmdeck will wait up to ${formatRoughDuration(JOB_TIMEOUT_MS)} for the exit code and the last lines of output.`,
       ),
       ...(hasJobLabel(service)
         ? []

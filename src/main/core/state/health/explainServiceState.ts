@@ -13,6 +13,7 @@ import {
   type ExitRules,
 } from '#shared/services/taskExits.ts'
 import { formatListener, readRelayedPorts } from '#shared/network/portRelay.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import type { Downtime } from './downtime.ts'
 import {
@@ -115,7 +116,7 @@ function describeBlamedTask(service: Service, tasks: readonly Task[], nodes: Nod
 function withRestartDelay(cause: Reason | null, service: Service, tasks: readonly Task[]): Reason | null {
   const isDelayed = service.overdue > 0 && hasLongRestartDelay(service) && tasks.some(isHeldBack)
   if (!isDelayed || cause?.lacks !== undefined) return cause
-  const delay = `Swarm waits ${formatDuration(getRestartDelayMs(service))} before each restart`
+  const delay = `Swarm waits ${formatRoughDuration(getRestartDelayMs(service))} before each restart`
   return cause === null ? { plain: delay, engine: null } : { ...cause, plain: `${cause.plain}; ${delay}` }
 }
 
@@ -142,7 +143,7 @@ function describeCrashLoop(
 ): Reason | null {
   if (service.crashLoop === null) return null
   const { restarts, atLeast, since } = service.crashLoop
-  const frequency = `${atLeast ? 'at least ' : ''}${restarts} restarts in ${formatDuration(now - Date.parse(since))}`
+  const frequency = `${atLeast ? 'at least ' : ''}${restarts} restarts in ${formatRoughDuration(now - Date.parse(since))}`
   const last = tasks
     .filter((task) => isUnexpectedExit(service, task))
     .reduce<Task | null>(
@@ -176,12 +177,6 @@ function describeRelayExit({ exitCode, nodeId }: Task, { labels }: Service, node
     plain: `The port relay cannot listen on ${listeners} on ${node}`,
     remedy: `Stop the program that uses the port on ${node} (“sudo ss -ltnp” lists it), and check that the node has that address.`,
   }
-}
-
-/** Rounds to whole minutes, so that the text does not change with every poll. */
-function formatDuration(ms: number): string {
-  const minutes = Math.max(1, Math.round(ms / 60_000))
-  return minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`
 }
 
 /** Why replicas are missing: no suitable node, or failing tasks. */

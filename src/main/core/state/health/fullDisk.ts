@@ -4,7 +4,8 @@ import { LOG_LIMIT } from '#shared/services/logLimit.ts'
 import type { LogSetting } from '#shared/services/serviceChange.ts'
 import { defaultPruneOptions } from '#shared/storage/prunePlan.ts'
 import { formatPreciseBytes } from '#shared/text/units.ts'
-import { HOUR_MS, MIB } from '#shared/util/unitSizes.ts'
+import { MIB } from '#shared/util/unitSizes.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
 import type { HealthFinding } from './finding.ts'
 
 export interface DiskContents {
@@ -29,10 +30,6 @@ export interface DiskDetails {
 /** Freeing less than this is no remedy. */
 export const minUsefulBytes = ({ usedBytes = Infinity }: DiskDetails): number =>
   Math.min(usedBytes / 100, 100 * MIB)
-
-/** Returns text such as `2 h` or `40 min`. */
-const formatDuration = (ms: number): string =>
-  ms >= HOUR_MS ? `${Math.round(ms / HOUR_MS)} h` : `${Math.max(1, Math.round(ms / 60_000))} min`
 
 const diskUsageLabels: Record<NodeDisk['parts'][number]['kind'], string> = {
   images: 'images',
@@ -69,7 +66,7 @@ export function describeFullDisk(
       action: null,
     }
   return {
-    text: `${name} has ${formatPreciseBytes(left)} of disk space left${disk?.fullInMs ? ` and will run out in about ${formatDuration(disk.fullInMs)}` : ''}`,
+    text: `${name} has ${formatPreciseBytes(left)} of disk space left${disk?.fullInMs ? ` and will run out in about ${formatRoughDuration(disk.fullInMs)}` : ''}`,
     because: `${amount}% of ${label} is used${describeDiskUsage(disk?.parts ?? [])}`,
     remedy: pressure.isDataDisk ? describeDataDiskFix(name, path) : null,
     action: null,

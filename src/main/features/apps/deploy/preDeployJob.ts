@@ -1,7 +1,7 @@
 // Runs the pre-deploy command as a one-off job, with the new image and the app's networks, environment,
 // secrets and volumes.
 import { AppError } from '#shared/errors.ts'
-import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '#core/jobs/timeouts.ts'
+import { JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '#core/jobs/timeouts.ts'
 import { StallTimer } from '#core/actions/progressPoller.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import {
@@ -11,6 +11,7 @@ import {
 } from '#core/containers/temporaryService.ts'
 import { hasEnded } from '#core/state/taskPhase.ts'
 import { pause } from '#shared/util/pause.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
 
 const POLL_INTERVAL_MS = 1500
 
@@ -68,7 +69,7 @@ async function waitForJob(
       const timeoutMs = isRunning ? JOB_TIMEOUT_MS : STALL_TIMEOUT_MS + stall.pullMs
       if (waitedMs < timeoutMs) continue
       const reason = task?.error ?? task?.message ?? 'no task was created'
-      const limit = formatTimeout(timeoutMs)
+      const limit = formatRoughDuration(timeoutMs)
       const problem = isRunning
         ? `did not finish within ${limit}`
         : `did not start within ${limit}: ${reason}`

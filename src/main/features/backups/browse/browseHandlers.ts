@@ -10,7 +10,6 @@ import { withTimeout } from '#shared/util/withTimeout.ts'
 import { toAppError } from '#core/docker/toAppError.ts'
 import { toPieces } from '#core/downloads/toPieces.ts'
 import { trackDownload, type TransferDeps } from '#core/downloads/trackTransfer.ts'
-import { formatUtcTime } from '../../cluster/index.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { findReachableNode } from '../findReachableNode.ts'
@@ -18,6 +17,7 @@ import { contentPath } from '../restic/repository.ts'
 import { ResticContainer } from '../restic/resticContainer.ts'
 import { BrowseSessions } from './browseSessions.ts'
 import { cleanPath } from '#shared/storage/hostPaths.ts'
+import { formatUtcTime } from '#shared/text/times.ts'
 
 interface BrowseDeps extends TransferDeps {
   readonly tools: (connection: Connection, caller: Caller) => BackupTools

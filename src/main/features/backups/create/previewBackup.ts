@@ -3,7 +3,6 @@ import type { Consequence } from '#shared/state/operation.ts'
 import { formatPreciseBytes } from '#shared/text/units.ts'
 import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '#core/actions/defineAction.ts'
-import { formatUtcTime } from '../../cluster/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan, type VolumeItem } from './backupPlan.ts'
 import { choosePause, listOtherDatabases, MAX_DATABASE_PAUSE_MINUTES } from './choosePause.ts'
 import { stopsForBackup } from './backUpVolume.ts'
@@ -15,6 +14,7 @@ import { describeDefinition, predictExpiredDefinitions } from '../clusterDefinit
 import { readPlan } from '../inventory/readDataInventory.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { isHostPath } from '#shared/storage/hostPaths.ts'
+import { formatUtcTime } from '#shared/text/times.ts'
 
 const MAX_LISTED_NAMES = 8
 

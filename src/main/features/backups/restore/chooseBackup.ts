@@ -4,7 +4,7 @@ import { AppError } from '#shared/errors.ts'
 import { isUsable } from '#shared/storage/backup.ts'
 import type { DataRisk } from '#shared/model/data/dataRisk.ts'
 import { formatPreciseBytes } from '#shared/text/units.ts'
-import { formatUtcTime } from '../../cluster/index.ts'
+import { formatUtcTime } from '#shared/text/times.ts'
 import { dataIdOfBackup, seriesIdOf } from '../inventory/backupIdentity.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import {

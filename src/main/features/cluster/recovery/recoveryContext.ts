@@ -38,7 +38,6 @@ export const otherManagers = ({ connected, managers }: RecoveryContext): readonl
 
 /** Shown when a certificate has expired, because a wrong clock makes a valid certificate look expired. */
 export const wrongClockHint = 'If the node’s clock is wrong, correct it and restart Docker instead.'
-export const formatUtcTime = (at: string): string => `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`
 /** Skips empty fragments and adds missing periods. */
 export const joinSentences = (...fragments: readonly string[]): string =>
   fragments

@@ -4,6 +4,7 @@ import { commandLine } from '#shared/actions/index.ts'
 import { assertNever } from '#shared/errors.ts'
 import { majority } from '#shared/swarm/majority.ts'
 import { shellLine } from '#shared/text/shellQuote.ts'
+import { formatUtcTime } from '#shared/text/times.ts'
 import { hostOf, withPort } from '#core/docker/membership/savedSwarmAddresses.ts'
 import {
   otherManagers,
@@ -12,7 +13,6 @@ import {
   type RecoveryContext,
   type RecoveryStep,
   type ProbedManager,
-  formatUtcTime,
   isUp,
 } from './recoveryContext.ts'
 

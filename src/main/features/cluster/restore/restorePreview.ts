@@ -2,6 +2,7 @@
 import { AppError } from '#shared/errors.ts'
 import type { Consequence } from '#shared/state/operation.ts'
 import type { Backup } from '#shared/model/swarm/swarm.ts'
+import { formatUtcTime } from '#shared/text/times.ts'
 import { readArchiveCertificate } from '../raftBackups/archiveCertificate.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import { TRIAL_SECONDS } from '#core/dockerRestart/dockerRestartScript.ts'
@@ -91,9 +92,6 @@ const testRestoreConsequences = (name: string, reportedBy: string): Consequence[
     `Do not join them to ${name}. To delete the restored copy of the swarm, run docker swarm leave --force on ${name}.`,
   ),
 ]
-
-/** For example, `2026-01-31 10:00 UTC`. */
-const formatUtcTime = (at: string): string => `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`
 
 function currentStateConsequence(
   { name, state, manager, swarmId }: SwarmMembership,

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { action, type ActionInput } from '#shared/actions/index.ts'
 import { swarmSettings } from '#shared/model/swarm/swarm.ts'
 import { createTestSwarm, preview, run, texts, updates } from '#testing/cluster/swarmActionFixture.ts'
-import { formatDuration, settingsOf } from './swarmSettings.ts'
+import { formatPeriod, settingsOf } from './swarmSettings.ts'
 import { startingSpec } from '#testing/engine/swarmObjects.ts'
 
 const initial = swarmSettings.parse(settingsOf(startingSpec()))
@@ -183,5 +183,5 @@ it.each([
   [60, '1 minute'],
   [0.5, '0.5 seconds'],
 ])('formats %d seconds as %s', (seconds, text) => {
-  expect(formatDuration(seconds)).toBe(text)
+  expect(formatPeriod(seconds)).toBe(text)
 })

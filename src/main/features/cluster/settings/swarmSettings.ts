@@ -119,12 +119,12 @@ export function formatSetting(key: keyof SwarmSettings, settings: SwarmSettings)
     const urls = settings.externalCas.map(({ url }) => url)
     return urls.length === 0 ? 'none' : urls.join(', ')
   }
-  if (key === 'heartbeatSeconds' || key === 'certificateSeconds') return formatDuration(settings[key])
+  if (key === 'heartbeatSeconds' || key === 'certificateSeconds') return formatPeriod(settings[key])
   return String(settings[key])
 }
 
 /** Uses the largest unit that gives a whole number, as in `90 days`. */
-export function formatDuration(seconds: number): string {
+export function formatPeriod(seconds: number): string {
   const days = seconds / 86_400
   if (days >= 2 && Number.isInteger(days)) return `${days} days`
   const hours = seconds / 3600

@@ -1,7 +1,6 @@
 // Connects a node to the registry embedded in Swarmdeck, through a reverse SSH tunnel.
 import type { Duplex } from 'node:stream'
 import { AppError } from '#shared/errors.ts'
-import { formatTimeout } from '#core/jobs/timeouts.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import type { Host } from '#core/hosts/host.ts'
 import { isPortInUse } from '#core/hosts/reverseForwarding.ts'
@@ -9,6 +8,7 @@ import { waitUntil } from '#core/jobs/waitUntil.ts'
 import { type ImageRegistry } from '#core/store/imageRegistry.ts'
 import { encodeRegistryAuth } from '../../registries/index.ts'
 import { TUNNEL_PORT, TUNNEL_ADDRESS } from '#shared/apps/localImages.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
 
 /** Retry interval while another transfer is using the node's tunnel port. */
 const PORT_RETRY_INTERVAL_MS = 2000
@@ -82,7 +82,7 @@ async function openTunnelPort(
   if (close !== undefined) return close
   throw new AppError(
     'timeout',
-    `Port ${TUNNEL_PORT} on ${host.address} was still in use after ${formatTimeout(PORT_TIMEOUT_MS)}.`,
+    `Port ${TUNNEL_PORT} on ${host.address} was still in use after ${formatRoughDuration(PORT_TIMEOUT_MS)}.`,
     {
       hint: 'Swarmdeck sends images through this port. Wait for any other image transfer to finish, or stop the program that uses the port.',
     },

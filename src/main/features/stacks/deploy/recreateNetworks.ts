@@ -1,8 +1,9 @@
 // After `docker stack rm`, a manager lists the stack's network and reserves its name until the last container on
 // that node has stopped. The network looks like any other, until Docker rejects a service that uses it.
 import { AppError } from '#shared/errors.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
 import type { StepProgress } from '#core/actions/steps.ts'
-import { formatTimeout, STALL_TIMEOUT_MS } from '#core/jobs/timeouts.ts'
+import { STALL_TIMEOUT_MS } from '#core/jobs/timeouts.ts'
 import { getDockerMessage } from '#core/docker/toAppError.ts'
 import { pollAttempts } from '#core/jobs/waitUntil.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
@@ -34,7 +35,7 @@ export async function* recreateNetworks<T>(
     if (attempt.elapsedMs() >= STALL_TIMEOUT_MS)
       throw new AppError(
         'engine.conflict',
-        `The network ${missing.name} was removed, but the manager has not released its name after ${formatTimeout(STALL_TIMEOUT_MS)}.`,
+        `The network ${missing.name} was removed, but the manager has not released its name after ${formatRoughDuration(STALL_TIMEOUT_MS)}.`,
         {
           hint: 'Stop the containers that still use it on the manager, or restart Docker there. Then deploy again.',
         },

@@ -1,11 +1,12 @@
 // Keeps a deploy from stopping a migration halfway, which could leave a database between two schemas.
 import { AppError } from '#shared/errors.ts'
 import { mayStillRun } from '#shared/model/swarm/task.ts'
+import { formatRoughDuration } from '#shared/text/times.ts'
 import type { StepTools } from '#core/actions/acceptedAction.ts'
 import { readTasks } from '#core/actions/readTasks.ts'
 import { retryRequest } from '#core/actions/retryRequest.ts'
 import type { StepProgress } from '#core/actions/steps.ts'
-import { CONNECTION_TIMEOUT_MS, formatTimeout, JOB_TIMEOUT_MS } from '#core/jobs/timeouts.ts'
+import { CONNECTION_TIMEOUT_MS, JOB_TIMEOUT_MS } from '#core/jobs/timeouts.ts'
 import { pollAttempts } from '#core/jobs/waitUntil.ts'
 import { newestPerSlot } from '#core/state/taskOrder.ts'
 import type { ServiceChanges } from '../model/desiredObjects.ts'
@@ -87,7 +88,7 @@ async function* pollRun(
     if (attempt.elapsedMs() > JOB_TIMEOUT_MS)
       throw new AppError(
         'timeout',
-        `The migration ${name} is still running after ${formatTimeout(JOB_TIMEOUT_MS)}.`,
+        `The migration ${name} is still running after ${formatRoughDuration(JOB_TIMEOUT_MS)}.`,
         {
           hint: `To cancel it, ${wayOut}.`,
         },
