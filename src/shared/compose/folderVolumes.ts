@@ -1,7 +1,6 @@
 // Finds the volumes that hold a project's mounted folders. Compose never deletes such a folder.
 import type { StackSource } from '../model/swarm/stack.ts'
-import type { ServiceSpec } from '../services/dockerSpec.ts'
-import { listMounts } from '../services/serviceSettings.ts'
+import { mountsOf, type ServiceSpec } from '../services/dockerSpec.ts'
 import { cleanPath } from '../storage/hostPaths.ts'
 import { getPath, listOf, textOf } from '../util/json.ts'
 import { YamlFile } from '../yaml/yamlFile.ts'
@@ -43,7 +42,7 @@ export const toFilesLabel = ({ folder, digest, target }: FolderVersion) =>
 export const listFolderVersions = (spec: ServiceSpec): Array<FolderVersion & { readonly volume: string }> =>
   Object.entries(spec.TaskTemplate?.ContainerSpec?.Labels ?? {}).flatMap(([name, value]) => {
     const [, digest, target = ''] = /^([0-9a-f]{8}) (\/.*)$/.exec(value) ?? []
-    const volume = listMounts(spec).find(
+    const volume = mountsOf(spec).find(
       ({ Type, Target }) => Type === 'volume' && cleanPath(Target ?? '') === cleanPath(target),
     )?.Source
     return name.startsWith(FILES_LABEL_PREFIX) && digest && volume

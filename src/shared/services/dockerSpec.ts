@@ -94,3 +94,11 @@ type UpdateConfig = Fields<{
 type Resources = Fields<{ NanoCPUs: number; MemoryBytes: number }>
 type NetworkAttachment = Fields<{ Target: string; Aliases: readonly string[] }>
 type FileTarget = Fields<{ Name: string; UID: string; GID: string; Mode: number }>
+
+export const imageOf = (spec: ServiceSpec): string => spec.TaskTemplate?.ContainerSpec?.Image ?? ''
+
+export const mountsOf = (spec: ServiceSpec): readonly MountSpec[] =>
+  spec.TaskTemplate?.ContainerSpec?.Mounts ?? []
+
+export const constraintsOf = (spec: ServiceSpec): readonly string[] =>
+  spec.TaskTemplate?.Placement?.Constraints ?? []

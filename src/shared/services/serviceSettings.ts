@@ -1,5 +1,5 @@
 // Reads and changes individual settings in a Docker API service spec, leaving the rest of the spec untouched.
-import type { MountSpec, PortSpec, ServiceSpec } from './dockerSpec.ts'
+import { mountsOf, type MountSpec, type PortSpec, type ServiceSpec } from './dockerSpec.ts'
 import {
   getPath,
   isRecord,
@@ -64,11 +64,9 @@ interface Named {
 }
 
 const listPorts = (spec: ServiceSpec): readonly PortSpec[] => spec.EndpointSpec?.Ports ?? []
-export const listMounts = (spec: ServiceSpec): readonly MountSpec[] =>
-  spec.TaskTemplate?.ContainerSpec?.Mounts ?? []
 
 export const readPorts = (spec: ServiceSpec): PortSetting[] => listPorts(spec).flatMap(portOf)
-export const readMounts = (spec: ServiceSpec): MountSetting[] => listMounts(spec).flatMap(mountOf)
+export const readMounts = (spec: ServiceSpec): MountSetting[] => mountsOf(spec).flatMap(mountOf)
 export const readSpecFiles = (spec: Json, kind: 'secrets' | 'configs'): FileSetting[] =>
   listOf(getPath(spec, ...listPaths[kind])).flatMap((each) => fileOf(each, kind))
 export const readSpecNetworks = (spec: Json, { networks }: SpecNames): string[] =>
@@ -180,7 +178,7 @@ export function withSetting(spec: Json, change: ServiceChange, names: SpecNames)
     case 'ports':
       return setList('ports', mergeItems(listPorts(spec), portOf, change.to ?? [], rawPort))
     case 'mounts': {
-      const current = listMounts(spec)
+      const current = mountsOf(spec)
       const toRaw = (mount: MountSetting): Json => {
         const originalMount = current.find((each) => mount.was !== undefined && each.Target === mount.was)
         return rawMount(originalMount ?? {}, mount)
@@ -389,7 +387,7 @@ export function getUneditableFields(spec: Json): Json {
     pairPaths.env,
     listOf(getPath(spec, ...pairPaths.env)).filter((line) => !/^[^=]+=/.test(textOf(line))),
   )
-  retain(listPaths.mounts, listMounts(spec).flatMap(getUneditableMountFields))
+  retain(listPaths.mounts, mountsOf(spec).flatMap(getUneditableMountFields))
   const network = listOf(getPath(spec, ...listPaths.networks)).flatMap((each) =>
     getExtraFields(each, 'Target', ['Target']),
   )

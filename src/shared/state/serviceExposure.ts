@@ -8,7 +8,7 @@ import type { Service } from '../model/swarm/service.ts'
 import { formatListener, isLoopbackAddress, readRelayedPorts } from '../network/portRelay.ts'
 import { parseBoolean } from '../network/traefikDefinitions.ts'
 import { readTraefikOptions } from '../network/traefikSettings.ts'
-import type { ContainerSpec, ServiceSpec } from '../services/dockerSpec.ts'
+import { imageOf, type ContainerSpec, type ServiceSpec } from '../services/dockerSpec.ts'
 import { readPorts, readSpecPairs } from '../services/serviceSettings.ts'
 
 type ExposureFacts = Pick<Service, 'mountsDockerSocket' | 'mountsHostPath' | 'openApiPort' | 'plainPasswords'>
@@ -68,7 +68,7 @@ function readOpenApiPort(container: ContainerSpec): number | null {
 /** Builds the input for the checks from a spec, so that a service can be checked before it is deployed. */
 export const toExposedService = (name: string, spec: ServiceSpec): ExposedService => ({
   name,
-  image: spec.TaskTemplate?.ContainerSpec?.Image ?? '',
+  image: imageOf(spec),
   labels: Object.fromEntries(readSpecPairs(spec, 'labels')),
   ports: readPorts(spec),
   ...readExposureFacts(spec),

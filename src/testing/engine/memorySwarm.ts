@@ -14,7 +14,7 @@ import { rawSpec, replicasOf, type RawService, type RawSpec } from '#core/state/
 import { normalizeNode } from '#core/state/records/nodeRecord.ts'
 import { normalizeService } from '#core/state/records/serviceRecord.ts'
 import { normalizeTask } from '#core/state/records/taskRecord.ts'
-import { mountsOf } from '../../main/features/services/index.ts'
+import { readCleanMounts } from '../../main/features/services/index.ts'
 import { AppError } from '#shared/errors.ts'
 import { errorMessage } from '#shared/util/errorMessage.ts'
 import type { HostPathInfo } from '#shared/storage/classifyMount.ts'
@@ -100,7 +100,7 @@ export class MemoryNode {
   }
 
   addContainer(name: string, mounts: readonly object[], State = 'running', Labels: Labels = {}): Container {
-    const Mounts = mountsOf(specOf(name, { mounts })).map(({ Type, Source, Target, ReadOnly }) => {
+    const Mounts = readCleanMounts(specOf(name, { mounts })).map(({ Type, Source, Target, ReadOnly }) => {
       if (Type === 'volume' && !this.volumes.has(Source)) this.addVolume(Source)
       return { Type, Name: Type === 'volume' ? Source : '', Source, Destination: Target, RW: !ReadOnly }
     })
@@ -171,7 +171,7 @@ export class MemorySwarm {
   add(name: string, options: ServiceOptions = {}, node = this.node1): RawService {
     const service = { ID: `id-${name}`, Version: { Index: 1 }, Spec: specOf(name, options) }
     this.services.set(service.ID, service)
-    for (const { Type, Source } of mountsOf(service.Spec))
+    for (const { Type, Source } of readCleanMounts(service.Spec))
       if (Type === 'bind' && !node.paths.has(Source)) node.paths.set(Source, {})
     if (replicasOf(service.Spec) !== 0) this.#startTask(service, node)
     return service
@@ -337,7 +337,7 @@ export class MemorySwarm {
       Spec: Spec.TaskTemplate,
     })
     const taskLabels = { [TASK_ID_LABEL]: ID, [SERVICE_ID_LABEL]: ServiceID }
-    if (isRunning) node.addContainer(ID, mountsOf(Spec), 'running', taskLabels)
+    if (isRunning) node.addContainer(ID, readCleanMounts(Spec), 'running', taskLabels)
     else service.UpdateStatus = { State: 'paused', Message: 'a task failed' }
     return isRunning
   }

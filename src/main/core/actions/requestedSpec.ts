@@ -1,7 +1,7 @@
 // Detects that someone else has replaced the spec that an operation asked for.
 import { splitUpdatePin } from '#shared/swarm/temporaryPin.ts'
 import { stableStringify, textOf, withPath } from '#shared/util/json.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { constraintsOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { canonicalizeSpec } from '../compose/canonicalizeSpec.ts'
 import type { RequestedSpec } from '../docker/engine.ts'
 
@@ -45,7 +45,7 @@ const matches = (select: (spec: ServiceSpec) => unknown, one: ServiceSpec, other
   stableStringify(select(one)) === stableStringify(select(other))
 
 function toSettings(spec: ServiceSpec): ServiceSpec {
-  const [constraints] = splitUpdatePin(spec.TaskTemplate?.Placement?.Constraints ?? [])
+  const [constraints] = splitUpdatePin(constraintsOf(spec))
   const settings = withPath(withPath(spec, CONSTRAINTS, constraints), FORCE_UPDATE, 0)
   return withPath(canonicalizeSpec(settings, new Map()), REPLICAS, 0)
 }

@@ -3,12 +3,13 @@ import type { ActionOf } from '#shared/actions/index.ts'
 import { findPinnedNode } from '#shared/databases/databaseStateLabels.ts'
 import { volumeKind } from '#shared/storage/shareOptions.ts'
 import type { Consequence } from '#shared/state/operation.ts'
+import { constraintsOf, mountsOf } from '#shared/services/dockerSpec.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
 import { consequence } from '#core/actions/previewText.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import type { RawSpec } from '#core/state/read/rawService.ts'
-import { mountAt, mountedSpec, mountsOf, resolveVolumeOptions, type VolumeSpec } from '../storage/index.ts'
+import { mountAt, mountedSpec, resolveVolumeOptions, type VolumeSpec } from '../storage/index.ts'
 
 export interface ResolvedVolumes {
   readonly desired: ReadonlyArray<{
@@ -133,7 +134,7 @@ export function withVolumes(
         : result,
     withMounts([...others, ...existingMounts.filter((mount) => mount !== null)]),
   )
-  const constraints = (next.TaskTemplate.Placement?.Constraints ?? []).filter(
+  const constraints = constraintsOf(next).filter(
     (each) => previousHostname === '' || each !== hostnameConstraint(previousHostname),
   )
   const hasNodeConstraint = constraints.some(

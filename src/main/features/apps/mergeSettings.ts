@@ -4,6 +4,7 @@ import { getProxyNetwork, readAppAddress } from '#shared/apps/appAddress.ts'
 import { readAppRecord } from '#shared/apps/appStateLabels.ts'
 import { AppError } from '#shared/errors.ts'
 import { findConflict, mergeFields, mergeLists } from '#shared/util/mergeEdits.ts'
+import { mountsOf } from '#shared/services/dockerSpec.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import type { RawSpec } from '#core/state/read/rawService.ts'
 import { attachmentsOf } from './appNetworks.ts'
@@ -39,8 +40,8 @@ export function mergeSettings(
       secrets,
     )
   if (volumes && from.volumes) {
-    const mounted = (spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap(
-      ({ Type, Source: name, Target: path }) => (Type === 'volume' && name && path ? { name, path } : []),
+    const mounted = mountsOf(spec).flatMap(({ Type, Source: name, Target: path }) =>
+      Type === 'volume' && name && path ? { name, path } : [],
     )
     merged.volumes = mergeLists(mounted, from.volumes, volumes)
   }

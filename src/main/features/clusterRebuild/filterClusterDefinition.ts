@@ -1,13 +1,12 @@
 // Filters a backed-up cluster definition down to the objects that should be restored.
 import { AppError } from '#shared/errors.ts'
 import type { ClusterDefinition, SavedObject } from '#shared/state/clusterDefinition.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { imageOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { getPath, listOf, textOf } from '#shared/util/json.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import { usedObjects } from '#core/compose/convert/secretsAndConfigs.ts'
 import { parseImage } from '#core/docker/imageReference.ts'
-import { mountsOf } from '../services/index.ts'
+import { readCleanMounts } from '../services/index.ts'
 
 /**
  * Returns a definition with only the stack's objects and the external objects that its services use. Throws
@@ -31,7 +30,7 @@ export function selectStack(definition: ClusterDefinition, stack: string): Clust
     objects.filter((each) => each.stack === stack || used.includes(each.name) || used.includes(each.id))
   const specs: readonly ServiceSpec[] = services.map(({ spec }) => spec)
   const attachments = specs.flatMap((spec) => spec.TaskTemplate?.Networks ?? spec.Networks ?? [])
-  const mounted = new Set(specs.flatMap((spec) => mountsOf(spec).map(({ Source }) => Source)))
+  const mounted = new Set(specs.flatMap((spec) => readCleanMounts(spec).map(({ Source }) => Source)))
   const isUsed = (item: { readonly services: readonly string[] }): boolean =>
     item.services.some((name) => names.has(name))
   const isInStack = (action: unknown): boolean => {

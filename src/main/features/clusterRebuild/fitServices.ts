@@ -7,13 +7,14 @@ import { forService, consequence } from '#core/actions/previewText.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import { replicasOf, type RawSpec } from '#core/state/read/rawService.ts'
 import { formatPlacementFailures, toPlaceable } from '../services/index.ts'
-import { constraintsOf, withConstraints } from '../storage/index.ts'
+import { withConstraints } from '../storage/index.ts'
 import { isStoppedSpec } from '#core/state/read/stoppedSpec.ts'
 import { checkDigests } from './missingDigests.ts'
 import { mustKeep, pinSpec, placementOf, weighUnmet } from './nodeMapping.ts'
 import type { RebuildOptions } from './rebuildPlan.ts'
 import type { RebuildContext } from './rebuildTools.ts'
 import { isImageConstraint } from '#shared/swarm/imageConstraint.ts'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 

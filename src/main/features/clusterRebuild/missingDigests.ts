@@ -2,10 +2,11 @@
 // images were built again and pushed to a new registry.
 import { isApp } from '#shared/apps/appStateLabels.ts'
 import type { ClusterDefinition } from '#shared/state/clusterDefinition.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { consequence, formatList } from '#core/actions/previewText.ts'
 import { parseImage } from '#core/docker/imageReference.ts'
 import { lookUpImage, type ResolvedImage } from '#core/images/resolveImage.ts'
-import { imageOf, type RawSpec } from '#core/state/read/rawService.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { labelsOf, withContainer } from '../apps/index.ts'
 import { encodeRegistryAuth } from '../registries/index.ts'
 import type { RebuildOptions } from './rebuildPlan.ts'

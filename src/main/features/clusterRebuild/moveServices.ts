@@ -4,13 +4,14 @@ import { AppError } from '#shared/errors.ts'
 import { stableStringify } from '#shared/util/json.ts'
 import type { DataMove } from '#core/actions/actionTools.ts'
 import type { Step } from '#core/actions/steps.ts'
-import { imageOf, type RawSpec } from '#core/state/read/rawService.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { withContainer } from '../apps/index.ts'
 import { canonicalizeSpec, updateServiceSpec } from '../services/index.ts'
 import { constraintsWithoutPin, scaledTo, withConstraints } from '../storage/index.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import type { VolumeRestore } from './restoreVolumes.ts'
 import { nodeReference } from '#shared/swarm/nodeIdentity.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 
 export interface VolumeReplacement extends VolumeRestore {
   readonly from: string

@@ -7,8 +7,9 @@ import { eligibleNodes, labelKeyOf, meetsConstraints } from '#shared/swarm/const
 import type { RawSpec } from '#core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'
 import { pinConstraints } from '../backups/index.ts'
-import { constraintsOf, withConstraints } from '../storage/index.ts'
+import { withConstraints } from '../storage/index.ts'
 import { isImageConstraint } from '#shared/swarm/imageConstraint.ts'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 
 export type OldNode = Pick<SwarmNode, 'id' | 'hostname' | 'role' | 'architecture' | 'labels'>
 export type NodeMapping = ReadonlyArray<{ readonly from: OldNode; readonly to: SwarmNode }>

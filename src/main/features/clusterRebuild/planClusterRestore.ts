@@ -5,15 +5,16 @@ import { isAutomatic, previewSettingsLabel, readPreviewSettings } from '#shared/
 import { isApp, readAppRecord, toAppRecordLabel, weightKey } from '#shared/apps/appStateLabels.ts'
 import { parseBuiltImage } from '#shared/apps/localImages.ts'
 import type { ClusterDefinition } from '#shared/state/clusterDefinition.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { pluralize } from '#core/actions/previewText.ts'
 import type { Step } from '#core/actions/steps.ts'
 import { createBatchReader } from '#core/actions/watchServiceUpdate.ts'
-import { imageOf, rawSpec, type RawSpec } from '#core/state/read/rawService.ts'
+import { rawSpec, type RawSpec } from '#core/state/read/rawService.ts'
 import { getServiceData } from '#core/state/records/mountsRecord.ts'
 import { labelsOf } from '../apps/index.ts'
 import { isTemporary, planDefinitionData, type DefinitionData } from '../backups/index.ts'
 import { checkSshPorts } from '../preflight/index.ts'
-import { mountsOf } from '../services/index.ts'
+import { readCleanMounts } from '../services/index.ts'
 import { readLiveSwarm, syncStacks, type LiveSwarm } from '../stacks/index.ts'
 import { checkServiceStep } from './verifyRestoredServices.ts'
 import { createServiceSteps } from './createServices.ts'
@@ -158,7 +159,7 @@ async function planDefinition(
     const dataNodes = data.findDataNodes(saved.Name)
     // A spec can mount a network share by volume name alone, without driver options. That mount works only on
     // nodes that already have the volume, so pin the service to the nodes where the restore recreates it.
-    const { localVolumes } = getServiceData(mountsOf(saved))
+    const { localVolumes } = getServiceData(readCleanMounts(saved))
     const shareNodes = objects.volumes
       .filter(({ name }) => localVolumes.includes(name))
       .map(({ node }) => node)
@@ -280,7 +281,7 @@ function createSteps(
     ...restoreBuiltImageSteps(services, specs, images, tools).map((step) => isolate([], step)),
     recordsStep,
     ...objects.volumes.flatMap(({ name, step }) => {
-      const users = services.filter(({ spec }) => mountsOf(spec).some(({ Source }) => Source === name))
+      const users = services.filter(({ spec }) => readCleanMounts(spec).some(({ Source }) => Source === name))
       return users.length === 0
         ? []
         : [

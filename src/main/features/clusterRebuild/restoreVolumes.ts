@@ -9,7 +9,7 @@ import { getPath } from '#shared/util/json.ts'
 import { consequence } from '#core/actions/previewText.ts'
 import type { Step } from '#core/actions/steps.ts'
 import { pullImage } from '#core/images/pullImage.ts'
-import { imageOf, type RawSpec } from '#core/state/read/rawService.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import {
   checkDiskSpace,
   restoreIntoNewVolume,
@@ -23,6 +23,7 @@ import { journalKey } from './rebuildJournal.ts'
 import type { RebuildContext, RebuildTools } from './rebuildTools.ts'
 import { bindOptions } from '#shared/storage/hostPaths.ts'
 import { formatUtcTime } from '#shared/text/times.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { inspectRawVolume } from '#core/docker/api/volumes.ts'
 import { orNull } from '#core/docker/notFound.ts'
 

@@ -9,7 +9,7 @@ import { watchUnlessUnschedulable } from '#core/actions/watchUnlessUnschedulable
 import { waitUntil } from '#core/jobs/waitUntil.ts'
 import { readService, replicasOf } from '#core/state/read/rawService.ts'
 import { acceptsPassword, verifyServicesStep } from '../backups/index.ts'
-import { findUnschedulable, mountsOf } from '../services/index.ts'
+import { findUnschedulable, readCleanMounts } from '../services/index.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import type { VolumeRestore } from './restoreVolumes.ts'
 import type { ChangedCredentials } from './secretValues.ts'
@@ -54,7 +54,7 @@ export const checkServiceStep = (
       )
     for (const restore of restores) {
       const { volume } = restore
-      const uses = mountsOf(spec)
+      const uses = readCleanMounts(spec)
         .filter(({ Source }) => Source === volume)
         .map(({ Target }) => ({ serviceId: id, volume, folder: Target }))
       const outcome = yield* verifyServicesStep(

@@ -1,5 +1,4 @@
 // Builds the service spec of a new database, or changes an existing spec to use another volume and image.
-import { z } from 'zod'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import { engines, majorOf, type DatabaseEngine } from '#shared/databases/databaseEngines.ts'
 import {
@@ -18,6 +17,7 @@ import { backupLabel, databaseStorage } from '../backups/index.ts'
 import type { RawSpec } from '#core/state/read/rawService.ts'
 import { serverConfigs } from './serverConfigs.ts'
 import { constraintFor } from '#shared/swarm/nodeIdentity.ts'
+import { mountsOf } from '#shared/services/dockerSpec.ts'
 
 /**
  * PostgreSQL's parallel queries need more than the default 64 MiB of /dev/shm. Swarm services do not support
@@ -90,12 +90,6 @@ export function databaseDraft(
     ],
   })
 }
-
-const mountsSchema = z
-  .array(z.looseObject({ Type: z.string().nullish(), Source: z.string().nullish(), Target: z.string() }))
-  .nullish()
-  .transform((list) => list ?? [])
-const mountsOf = (spec: RawSpec) => mountsSchema.parse(spec.TaskTemplate.ContainerSpec?.['Mounts'])
 
 /** Returns the name of the data volume in the spec, or null if the data is not in a volume. */
 export function volumeOf(spec: RawSpec, engine: DatabaseEngine): string | null {

@@ -7,9 +7,9 @@ import {
   withRetainedLabel,
 } from '#shared/databases/databaseStateLabels.ts'
 import { AppError } from '#shared/errors.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { MemorySwarm, volume, type ServiceOptions } from '#testing/engine/memorySwarm.ts'
 import * as containerExec from '#core/docker/containerExec.ts'
-import { imageOf } from '#core/state/read/rawService.ts'
 import { labelsOf, withContainer } from '../apps/index.ts'
 import { databaseActions } from './actions.ts'
 import * as copy from './copyDatabase.ts'

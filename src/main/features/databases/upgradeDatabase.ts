@@ -8,6 +8,7 @@ import { passwordFile } from '#shared/databases/databaseStateLabels.ts'
 import { AppError } from '#shared/errors.ts'
 import { formatPreciseBytes } from '#shared/text/units.ts'
 import { withoutDigest } from '#shared/text/strings.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { consequence, formatList } from '#core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '#core/actions/defineAction.ts'
 import type { Step } from '#core/actions/steps.ts'
@@ -18,7 +19,7 @@ import {
   type NewServer,
 } from '../backups/index.ts'
 import { pullImage } from '#core/images/pullImage.ts'
-import { imageOf, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
+import type { RawService, RawSpec } from '#core/state/read/rawService.ts'
 import { prepareImage, staleValueError } from '../services/index.ts'
 import {
   createVolume,

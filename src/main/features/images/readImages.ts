@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { readAppRecord } from '#shared/apps/appStateLabels.ts'
 import type { ImageInventory } from '#shared/model/containers/image.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import { parseRecord, text } from '#core/docker/fieldSchemas.ts'
@@ -114,7 +115,6 @@ const serviceRecord = z.object({ Spec: specRecord, PreviousSpec: specRecord.null
 
 function versionsOf(raw: unknown): ServiceVersions {
   const { Spec, PreviousSpec } = parseRecord(serviceRecord, raw, 'a service')
-  const imageOf = (spec: typeof Spec): string => spec.TaskTemplate?.ContainerSpec?.Image ?? ''
   return {
     name: Spec.Name,
     current: imageOf(Spec),

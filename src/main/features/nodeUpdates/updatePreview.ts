@@ -11,7 +11,7 @@ import { rawService } from '#core/state/read/rawService.ts'
 import { collectFromServices } from '#core/state/read/rawServices.ts'
 import { isAutolocked, readSwarm } from '../cluster/index.ts'
 import { buildPlacementIndex, planMoves, quorumOf, type ServiceMove } from '../nodes/index.ts'
-import { mountsOf } from '../services/index.ts'
+import { readCleanMounts } from '../services/index.ts'
 import { predictEncryptionConflict } from './encryptionConflict.ts'
 import { selectPackages } from './packageScripts.ts'
 import { describeStandaloneContainers } from './standaloneContainers.ts'
@@ -216,7 +216,7 @@ async function describeDockerMajor(
     engine,
     (raw) => {
       const { Spec } = rawService.parse(raw)
-      return mountsOf(Spec).some(({ Source }) => /\/docker\.sock$|^(?:\/var)?\/run\/?$/.test(Source))
+      return readCleanMounts(Spec).some(({ Source }) => /\/docker\.sock$|^(?:\/var)?\/run\/?$/.test(Source))
         ? [Spec.Name]
         : []
     },

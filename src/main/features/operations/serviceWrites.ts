@@ -9,6 +9,7 @@ import type { ActionContext } from '#core/actions/defineAction.ts'
 import type { PreflightPass, Proposal } from '#core/actions/proposal.ts'
 import { trackRequestedSpec } from '#core/actions/requestedSpec.ts'
 import { recordOf, textOf } from '#shared/util/json.ts'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 import type { Engine, EngineRequest, RequestedSpec } from '#core/docker/engine.ts'
 import { updateService } from '#core/docker/api/services.ts'
 import {
@@ -20,7 +21,7 @@ import {
 } from '#core/state/read/rawService.ts'
 import { assertCanRestart, getStorageFingerprint, type PreflightResult } from '../preflight/index.ts'
 import { isPreviousTaskConstraint, toNewService, toSpecChange } from '../services/index.ts'
-import { constraintsOf, createUpdatePin, pinService } from '../storage/index.ts'
+import { createUpdatePin, pinService } from '../storage/index.ts'
 import {
   hasStoppedLabel,
   isStoppedSpec,

@@ -1,8 +1,8 @@
 // Decides which registry credentials an update sends. Swarm never renews the password that a service has stored.
 import { recordOf } from '#shared/util/json.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
 import type { ProposedService } from '#core/actions/proposal.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import type { EngineRequest } from '#core/docker/engine.ts'
 import { rawSpec } from '#core/state/read/rawService.ts'
 import { hasOutdatedPlacement, toSpecChange } from '../services/index.ts'

@@ -1,6 +1,6 @@
 // Gathers the facts about a proposed change, and runs every check on it.
 import { withPath } from '#shared/util/json.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import type { ActionContext } from '#core/actions/defineAction.ts'
 import { isSpecChange, type Proposal, type ProposedService } from '#core/actions/proposal.ts'
 import { lookUpImage } from '#core/images/resolveImage.ts'

@@ -1,7 +1,8 @@
 // Decides whether a service keeps its stored registry credentials during an update. If the new image is in
 // another registry, the credentials are dropped, so that Docker does not leak them to that registry.
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { parseImage } from '#core/docker/imageReference.ts'
-import { imageOf, type RawService } from '#core/state/read/rawService.ts'
+import type { RawService } from '#core/state/read/rawService.ts'
 
 /**
  * Docker's `registryAuthFrom` parameter. It selects whether the credentials come from the current spec or the

@@ -18,8 +18,9 @@ import { AppError } from '#shared/errors.ts'
 import { stableStringify } from '#shared/util/json.ts'
 import { runsToCompletion } from '#shared/model/swarm/service.ts'
 import { withoutDigest } from '#shared/text/strings.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { parseImage } from '#core/docker/imageReference.ts'
-import { imageOf, type RawSpec } from '#core/state/read/rawService.ts'
+import type { RawSpec } from '#core/state/read/rawService.ts'
 import { normalizeService } from '#core/state/records/serviceRecord.ts'
 
 const labels = z.record(z.string(), z.string()).catch({})
@@ -34,8 +35,9 @@ export function checkManagedVersion(before: RawSpec, after: RawSpec, isRollback:
   const engine = engineOf(before)
   const [from, to] = [imageOf(before), imageOf(after)]
   if (engine === undefined || from === to) return null
-  const mountsOf = (spec: RawSpec): string => stableStringify(spec.TaskTemplate.ContainerSpec?.['Mounts'])
-  if (isRollback && mountsOf(before) !== mountsOf(after))
+  const describeMounts = (spec: RawSpec): string =>
+    stableStringify(spec.TaskTemplate.ContainerSpec?.['Mounts'])
+  if (isRollback && describeMounts(before) !== describeMounts(after))
     return new AppError(
       'input.invalid',
       `A rollback would switch ${before.Name} to a different database version, which uses a different data volume.`,

@@ -4,6 +4,7 @@ import { AppError } from '#shared/errors.ts'
 import { hasJobLabel, isRunOnce, LAST_RUN_LABEL } from '#shared/model/swarm/service.ts'
 import type { Task } from '#shared/model/swarm/task.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 import { readTasks } from '#core/actions/readTasks.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import { orNull } from '#core/docker/notFound.ts'
@@ -30,7 +31,7 @@ export async function holdJob(
   const staysOnNode = async ({ nodeId }: Task): Promise<boolean> => {
     if (nodeId === null) return true
     const node = await orNull(getNode(engine, nodeId, signal))
-    return node !== null && meetsConstraints(node, after.TaskTemplate.Placement?.Constraints ?? [])
+    return node !== null && meetsConstraints(node, constraintsOf(after))
   }
   const keepsTasks = replicasOf(after) === replicasOf(spec) && !toSpecChange(before, after).restarts
   if (keepsTasks && (await Promise.all(tasks.map(staysOnNode))).every(Boolean)) return after

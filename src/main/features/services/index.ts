@@ -10,7 +10,13 @@ export { canonicalizeSpec, restartsTasks, type NetworkNames } from '#core/compos
 export { updateServiceSpec, staleValueError, type SpecChange } from './updateServiceSpec.ts'
 export { createService, draftToSpec } from './createService.ts'
 export { locateData, readMountedTasks, type DataLocation, type MountedTask } from './dataLocation.ts'
-export { dataLeftBehindError, maxTasksPerNode, mountsOf, nodeNames, replicaCount } from './serviceData.ts'
+export {
+  dataLeftBehindError,
+  maxTasksPerNode,
+  readCleanMounts,
+  nodeNames,
+  replicaCount,
+} from './serviceData.ts'
 export {
   proposeRestart,
   proposeRestarts,

@@ -24,7 +24,7 @@ import type { ClusterState } from '#core/state/clusterState.ts'
 import { findMissingMount, listHostPaths } from '#core/state/health/missingMounts.ts'
 import { toMountFacts, type Mounts } from '#core/state/records/mountsRecord.ts'
 import { findEligibleNodes } from './placementChecks.ts'
-import { mountsOf, replicaCount } from './serviceData.ts'
+import { readCleanMounts, replicaCount } from './serviceData.ts'
 import { readMountedTasks } from './dataLocation.ts'
 import { summarizeSpec } from './specSummary.ts'
 
@@ -94,14 +94,14 @@ const mountsPath = (mounts: Mounts, path: string): boolean =>
 function listUnprovenMounts(service: ProposedService, state: ClusterState): HostMount[] {
   const { id, name, before, after } = service
   const live = state.services.get(id ?? '')
-  return mountsOf(after).flatMap((mount) => {
+  return readCleanMounts(after).flatMap((mount) => {
     const path = hostPathOf(toMountFacts(mount))
     if (path === null || UNCHECKED_PATH.test(path)) return []
     const isProven =
       before !== null &&
       live !== undefined &&
       (live.running >= Math.max(1, live.desired) || replicaCount(after) === 0) &&
-      mountsPath(mountsOf(before), path) &&
+      mountsPath(readCleanMounts(before), path) &&
       summarizeSpec(before).constraints.join() === summarizeSpec(after).constraints.join()
     if (isProven) return []
     const nodes = findEligibleNodes(name, after, [...state.nodes.values()])
@@ -187,7 +187,7 @@ async function planMount(
           hint: unmounted.hint,
         },
       ]
-    if (unknown.length === 0 || isSystemPath(path) || (before && mountsPath(mountsOf(before), path)))
+    if (unknown.length === 0 || isSystemPath(path) || (before && mountsPath(readCleanMounts(before), path)))
       return []
     return [
       {

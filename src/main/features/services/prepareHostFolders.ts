@@ -8,13 +8,15 @@ import { consequence } from '#core/actions/previewText.ts'
 import type { ProposedService } from '#core/actions/proposal.ts'
 import { toMountFacts } from '#core/state/records/mountsRecord.ts'
 import { planHostFolders, type HostFolderPlan } from './planHostFolders.ts'
-import { mountsOf } from './serviceData.ts'
+import { readCleanMounts } from './serviceData.ts'
 
 async function plan(
   service: ProposedService,
   { engine, tools, signal }: ActionContext,
 ): Promise<HostFolderPlan> {
-  const hasHostPaths = mountsOf(service.after).some((mount) => hostPathOf(toMountFacts(mount)) !== null)
+  const hasHostPaths = readCleanMounts(service.after).some(
+    (mount) => hostPathOf(toMountFacts(mount)) !== null,
+  )
   // A viewer may preview, but must not learn which paths a node has.
   if (!hasHostPaths || tools.caller.access?.role === 'viewer') return { folders: [], findings: [] }
   return planHostFolders([service], {

@@ -4,14 +4,14 @@ import { getPath, recordOf, stableStringify } from '#shared/util/json.ts'
 import { withoutDigest } from '#shared/text/strings.ts'
 import { STACK_IMAGE_LABEL } from '#shared/util/dockerLabels.ts'
 import { findPreviousTaskId, splitUpdatePin } from '#shared/swarm/temporaryPin.ts'
+import { constraintsOf, imageOf } from '#shared/services/dockerSpec.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import { inspectTask } from '#core/docker/api/services.ts'
 import { orNull } from '#core/docker/notFound.ts'
-import { imageOf, rawSpec, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
+import { rawSpec, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
 import { canonicalizeSpec } from '#core/compose/canonicalizeSpec.ts'
 
-const findTaskId = (spec: RawSpec): string | undefined =>
-  findPreviousTaskId(spec.TaskTemplate.Placement?.Constraints ?? [])
+const findTaskId = (spec: RawSpec): string | undefined => findPreviousTaskId(constraintsOf(spec))
 
 export function withoutUpdatePin(spec: RawSpec): RawSpec {
   const { TaskTemplate: template } = spec

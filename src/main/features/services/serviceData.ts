@@ -10,7 +10,7 @@ import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
-export const mountsOf = (spec: ServiceSpec): Mounts =>
+export const readCleanMounts = (spec: ServiceSpec): Mounts =>
   mountsRecord.parse(spec.TaskTemplate?.ContainerSpec?.Mounts)
 
 /** Null for global services and jobs. */

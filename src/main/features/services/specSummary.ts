@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { AppError } from '#shared/errors.ts'
 import type { ServiceData, TaskNeeds } from '#shared/model/swarm/service.ts'
 import { recordOf } from '#shared/util/json.ts'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 import { getServiceData, mountsRecord } from '#core/state/records/mountsRecord.ts'
 import { requirementsRecord } from '#core/state/records/placementRequirementsRecord.ts'
 
@@ -75,7 +76,7 @@ export function summarizeSpec(raw: unknown): SpecSummary {
   return {
     image: container?.Image ?? '',
     env: container?.Env ?? [],
-    constraints: parsed.TaskTemplate?.Placement?.Constraints ?? [],
+    constraints: constraintsOf(parsed),
     needs: specWithNeeds.parse(raw).TaskTemplate,
     ...getServiceData(mounts, recordOf(raw)),
     volumes: mounts.filter((mount) => mount.Type === 'volume').map((mount) => mount.Source),

@@ -4,10 +4,11 @@ import { AppError } from '#shared/errors.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import { updateService } from '#core/docker/api/services.ts'
 import { getUpdateAuth, registryAuthSourceOf } from '../registries/index.ts'
-import { imageOf, readService, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
+import { readService, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
 import { recordOf } from '#shared/util/json.ts'
 import { MAX_UPDATE_ATTEMPTS, retryOnConflict } from '#core/docker/retryOnConflict.ts'
 import { LAST_RUN_LABEL } from '#shared/model/swarm/service.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { holdJob } from './holdJob.ts'
 
 export interface SpecChange {

@@ -8,6 +8,7 @@ import { RELOCATING_LABEL, shareOf, withLocation } from '#shared/storage/shareLo
 import { maskOptionValue } from '#shared/storage/volumeOptions.ts'
 import { errorMessage } from '#shared/util/errorMessage.ts'
 import { withPath } from '#shared/util/json.ts'
+import { mountsOf } from '#shared/services/dockerSpec.ts'
 import type { AcceptedAction, StepTools } from '#core/actions/acceptedAction.ts'
 import type { ActionContext } from '#core/actions/defineAction.ts'
 import { formatList } from '#core/actions/previewText.ts'
@@ -234,7 +235,7 @@ class Relocation {
   }
 
   #updateMounts(spec: RawSpec): RawSpec {
-    const mounts = (spec.TaskTemplate.ContainerSpec?.Mounts ?? []).map((mount) => {
+    const mounts = mountsOf(spec).map((mount) => {
       const volume = this.#plan.volumes.find(({ name }) => name === mount.Source)
       if (volume === undefined) return mount
       const isExternal = mount.VolumeOptions?.DriverConfig?.Options?.['device'] === undefined

@@ -1,11 +1,12 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { action } from '#shared/actions/index.ts'
 import type { Service } from '#shared/model/swarm/service.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { runAction } from '#testing/actions/runAction.ts'
 import { toolsWith } from '#testing/actions/actionDepsFixture.ts'
 import { fakeEngine } from '#testing/engine/fakeEngine.ts'
 import { sampleService, sampleState } from '#testing/state/samples.ts'
-import { imageOf, rawSpec, type RawSpec } from '#core/state/read/rawService.ts'
+import { rawSpec, type RawSpec } from '#core/state/read/rawService.ts'
 import { normalizeService } from '#core/state/records/serviceRecord.ts'
 import { prepareRollback } from './prepareRollback.ts'
 

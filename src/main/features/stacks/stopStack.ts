@@ -7,6 +7,7 @@ import { isJob, runsToCompletion, STOPPED_LABEL, type Service } from '#shared/mo
 import { isStopped, STOPPED_CONSTRAINT } from '#shared/model/swarm/stoppedService.ts'
 import { isTraefik } from '#shared/network/proxyService.ts'
 import { shellLine } from '#shared/text/shellQuote.ts'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
 import { defineAction, type ActionContext } from '#core/actions/defineAction.ts'
 import { consequence, formatList, pluralize } from '#core/actions/previewText.ts'
@@ -18,13 +19,13 @@ import { isStoppedSpec, toStoppedSpec, withStoppedLocation } from '#core/state/r
 import { getStorageFingerprint } from '../preflight/index.ts'
 import {
   locateData,
-  mountsOf,
+  readCleanMounts,
   readMountedTasks,
   splitUpdatePin,
   toSpecChange,
   updateServiceSpec,
 } from '../services/index.ts'
-import { constraintsOf, constraintsWithoutPin, withConstraints } from '../storage/index.ts'
+import { constraintsWithoutPin, withConstraints } from '../storage/index.ts'
 import { readStackServices, type StackService } from './readStackServices.ts'
 import { waitForTasksStep } from './removal/stackRemovalSteps.ts'
 
@@ -143,7 +144,7 @@ export function stopStep(
       const [own] = splitUpdatePin(constraintsWithoutPin(spec, pin))
       const unpinned = own.length === constraintsOf(spec).length ? spec : withConstraints(spec, own)
       const stopped = toStoppedSpec(unpinned, current === null ? null : (findOriginal?.(id) ?? current))
-      const hasTasksWithMounts = (current ?? 0) > 0 && mountsOf(spec).length > 0
+      const hasTasksWithMounts = (current ?? 0) > 0 && readCleanMounts(spec).length > 0
       const tasks = hasTasksWithMounts ? await readMountedTasks(engine, { service: [id] }, signal) : []
       const nodes = [...(locateData(tasks)?.nodes ?? pin?.nodes ?? [])]
       const location = { serviceId: id, nodes, stoppedWith: getStorageFingerprint(stopped) }

@@ -27,7 +27,7 @@ export {
   type FillVolumeOptions,
 } from './volumes/createVolumeWithFiles.ts'
 export { withStackFiles } from './migration/migrationPreview.ts'
-export { mountAt, mountedSpec, mountsOf, withMounts, type RawMount } from './mounts/mountVolume.ts'
+export { mountAt, mountedSpec, withMounts } from './mounts/mountVolume.ts'
 export { createMoveFeature } from './moveService/moveFeature.ts'
 export { moveNeedsPin, type VolumeRelocation } from './moveService/moveJournalEntry.ts'
 export { quoteBytes } from './moveService/syncScripts.ts'
@@ -102,7 +102,6 @@ export {
 } from './migration/switchVolume.ts'
 export {
   checkPin,
-  constraintsOf,
   constraintsWithoutPin,
   createUpdatePin,
   pinService,

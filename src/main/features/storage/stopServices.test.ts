@@ -1,5 +1,6 @@
 // A service that loses its temporary constraint starts on node3, which lacks its data.
 import { beforeEach, describe, expect, it } from 'vitest'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 import { DockerApiError } from '../../../demo/dockerApiError.ts'
 import { folder, MemorySwarm, volume } from '#testing/engine/memorySwarm.ts'
 import { runSteps, runToEnd, type Step } from '#core/actions/steps.ts'
@@ -8,7 +9,7 @@ import { createPreflightContext, runPreflight } from '../preflight/index.ts'
 import { updateServiceSpec } from '../services/index.ts'
 import { withContainer } from '../apps/index.ts'
 import { restartServicesStep, stopServiceStep } from './stopServices.ts'
-import { addPin, checkPin, constraintsOf, withConstraints } from './temporaryConstraints.ts'
+import { addPin, checkPin, withConstraints } from './temporaryConstraints.ts'
 
 let swarm: MemorySwarm
 beforeEach(() => void (swarm = new MemorySwarm()))

@@ -17,14 +17,13 @@ import {
   readMountedTasks,
 } from '../services/index.ts'
 import { isTimer } from '#shared/services/taskExits.ts'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 import { findBlamedTask } from '#core/state/health/pausedUpdate.ts'
 import { normalizeService } from '#core/state/records/serviceRecord.ts'
 import { isPausedByCancellation } from '#core/actions/serviceConvergence.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
-export const constraintsOf = (spec: RawSpec): readonly string[] =>
-  spec.TaskTemplate.Placement?.Constraints ?? []
 export const constraintsWithoutPin = (spec: RawSpec, pin: Pin | null): string[] =>
   constraintsOf(spec).filter((each) => pin?.constraints.includes(each) !== true)
 export const withConstraints = (spec: RawSpec, constraints: readonly string[]): RawSpec => ({

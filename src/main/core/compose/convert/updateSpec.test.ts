@@ -1,5 +1,6 @@
 // Compares the requests for a redeploy with those recorded from the Docker CLI.
 import { describe, expect, it } from 'vitest'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { corpusSource } from '#testing/compose/corpus/corpusSource.ts'
 import { sortRequests } from '#testing/compose/corpus/recordCliRequests.ts'
 import type { RecordedRequest } from '#testing/compose/corpus/recordingEngine.ts'
@@ -8,7 +9,6 @@ import { loadStack } from '../loadStack.ts'
 import { type Json, stackRequests } from '../buildDeployRequests.ts'
 import { withObjectIds } from './secretsAndConfigs.ts'
 import {
-  imageOf,
   type LiveObject,
   shouldResolveImage,
   type ImageLookup,

@@ -7,7 +7,7 @@
 // secrets, configs and networks.
 import { assertNever } from '#shared/errors.ts'
 import { STACK_IMAGE_LABEL } from '#shared/util/dockerLabels.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { imageOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import type { Json } from './conversionContext.ts'
 
 export type ResolveImage = 'always' | 'changed' | 'never'
@@ -133,7 +133,6 @@ const isJson = (value: unknown): value is Json =>
 
 /** The image as written in the stack file at the last deploy. Empty if the service is not part of a stack. */
 const getImageLabel = (spec: ServiceSpec): string => spec.Labels?.[STACK_IMAGE_LABEL] ?? ''
-export const imageOf = (spec: ServiceSpec): string => spec.TaskTemplate?.ContainerSpec?.Image ?? ''
 const forceUpdateOf = (spec: ServiceSpec): number => spec.TaskTemplate?.ForceUpdate ?? 0
 
 function withImage(spec: ServiceSpec, lookup: ImageLookup | null): ServiceSpec {

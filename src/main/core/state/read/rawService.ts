@@ -70,5 +70,3 @@ export async function readService(
 /** The desired replica count. Null unless the service is replicated. */
 export const replicasOf = (spec: RawSpec): number | null =>
   spec.Mode.Replicated ? (spec.Mode.Replicated.Replicas ?? 1) : null
-
-export const imageOf = (spec: RawSpec): string => spec.TaskTemplate.ContainerSpec?.Image ?? ''

@@ -5,7 +5,7 @@ import { parseJsonLabel } from '#shared/swarm/jsonLabel.ts'
 import { withPath } from '#shared/util/json.ts'
 import { STOPPED_LABEL } from '#shared/model/swarm/service.ts'
 import { RELOCATING_LABEL } from '#shared/storage/shareLocation.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { constraintsOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 
 /** Docker deletes the tasks of a stopped service, which are its only record of where the data is. */
 const LOCATION_LABEL = 'swarmdeck.stopped.data'
@@ -20,8 +20,6 @@ const stoppedLocation = z.object({
 })
 type StoppedLocation = z.infer<typeof stoppedLocation>
 
-const constraintsOf = (spec: ServiceSpec): readonly string[] =>
-  spec.TaskTemplate?.Placement?.Constraints ?? []
 const isGlobal = (spec: ServiceSpec): boolean => Boolean(spec.Mode?.Global)
 
 export const hasStoppedLabel = (spec: ServiceSpec): boolean => spec.Labels?.[STOPPED_LABEL] !== undefined

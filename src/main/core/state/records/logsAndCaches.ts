@@ -1,6 +1,6 @@
 // Recognizes named volumes and host folders that a service can leave behind. They are still backed up and moved.
 import { isDatabaseImage } from '#shared/databases/databasePorts.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { imageOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import type { MountFacts } from '#shared/storage/classifyMount.ts'
 import { cleanPath } from '#shared/storage/hostPaths.ts'
 
@@ -15,7 +15,7 @@ export function findLogsAndCaches(mounts: readonly MountFacts[], spec: ServiceSp
   const isCandidate = ({ source, target }: MountFacts): boolean =>
     LOG_OR_CACHE.test(cleanPath(target)) && !DURABLE.test(`${source} ${target}`)
   if (!mounts.some(isCandidate)) return []
-  const image = spec.TaskTemplate?.ContainerSpec?.Image ?? ''
+  const image = imageOf(spec)
   if (isDatabaseImage({ image, labels: spec.Labels ?? {} }) || DURABLE.test(image.replace(/[:@][^/]*$/, '')))
     return []
   return [...Map.groupBy(mounts, ({ source }) => source)].flatMap(([source, uses]) =>

@@ -29,7 +29,7 @@ import { getServiceData, mountsRecord } from './mountsRecord.ts'
 import { requirementsRecord } from './placementRequirementsRecord.ts'
 import { readExposureFacts } from '#shared/state/serviceExposure.ts'
 import { readRouteFacts } from '#shared/network/traefikSettings.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { imageOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { getPath, recordOf } from '#shared/util/json.ts'
 
 const portRecord = z.object({
@@ -214,7 +214,7 @@ const specRecord = z.object({ Spec: z.unknown() })
 
 /** For speed in large swarms, environment variables and commands are parsed only for database services. */
 function parseDatabase({ Spec }: ServiceRecord, raw: unknown): { database?: DatabaseStorage } {
-  if (databaseKindOf(Spec.TaskTemplate?.ContainerSpec?.Image ?? '', Spec.Labels) === null) return {}
+  if (databaseKindOf(imageOf(Spec), Spec.Labels) === null) return {}
   const database = databaseStorage(specRecord.parse(raw).Spec)
   return database === null ? {} : { database }
 }

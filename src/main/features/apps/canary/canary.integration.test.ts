@@ -2,11 +2,12 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ActionInput } from '#shared/actions/index.ts'
 import { weightKey } from '#shared/apps/appStateLabels.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { sleep, startFastClock } from '#testing/fastClock.ts'
 import { connectTestApp, type LabApp } from '#testing/lab/labApp.ts'
 import { labRepository } from '#testing/lab/labRepository.ts'
 import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
-import { imageOf, rawService } from '#core/state/read/rawService.ts'
+import { rawService } from '#core/state/read/rawService.ts'
 import { labelsOf } from '../appSpec.ts'
 
 beforeAll(startFastClock)

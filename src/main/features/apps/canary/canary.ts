@@ -22,13 +22,7 @@ import type { Engine } from '#core/docker/engine.ts'
 import { createService, removeService } from '#core/docker/api/services.ts'
 import { orNull } from '#core/docker/notFound.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
-import {
-  imageOf,
-  readService,
-  replicasOf,
-  type RawService,
-  type RawSpec,
-} from '#core/state/read/rawService.ts'
+import { readService, replicasOf, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
 import { updateServiceSpec } from '../../services/index.ts'
 import { labelsOf, withVersion } from '../appSpec.ts'
 import { createCanarySpec, canaryName, assertSameRoute, promoteCanarySpec, withWeight } from './canarySpec.ts'
@@ -38,6 +32,7 @@ import { watchAppRollout, type NewVersion, type StartResult } from '../deploy/wa
 import { pause } from '#shared/util/pause.ts'
 import { abortAfter } from '#shared/util/withTimeout.ts'
 import { getProxyNetwork } from '#shared/apps/appAddress.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 
 /** How long to wait for Traefik to notice a label change. By default, Traefik polls every 15 seconds. */
 const TRAEFIK_REFRESH_MS = 20_000

@@ -4,10 +4,11 @@
 import { toCanaryLabel, readAppRecord, weightKey, type CanaryRecord } from '#shared/apps/appStateLabels.ts'
 import { AppError } from '#shared/errors.ts'
 import type { RawSpec } from '#core/state/read/rawService.ts'
-import { mountAt, mountsOf, withMounts, type RawMount } from '../../storage/index.ts'
+import { mountAt, withMounts } from '../../storage/index.ts'
 import { adoptTaskTemplate, withoutAliases } from '../appNetworks.ts'
 import { labelsOf, withPort, withRecord } from '../appSpec.ts'
 import { portKey } from '#shared/apps/appAddress.ts'
+import { constraintsOf, type MountSpec, mountsOf } from '#shared/services/dockerSpec.ts'
 
 export const canaryName = (app: string): string => `${app}-next`
 
@@ -17,8 +18,8 @@ export const canaryName = (app: string): string => `${app}-next`
  */
 const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
 
-const missingMounts = (live: RawSpec, next: RawSpec): RawMount[] =>
-  mountsOf(live).filter(({ Target }) => mountAt(next, Target) === undefined)
+const missingMounts = (live: RawSpec, next: RawSpec): MountSpec[] =>
+  mountsOf(live).filter(({ Target }) => mountAt(next, Target ?? '') === undefined)
 
 /** Returns the Traefik labels that must match in both versions: all except the weight and the port. */
 const getRoutingLabels = (spec: RawSpec, app: string): [string, string][] =>
@@ -38,7 +39,7 @@ export function createCanarySpec(live: RawSpec, newSpec: RawSpec, record: Canary
     throw new AppError('input.invalid', `Traefik does not route to ${app}.`, {
       hint: 'A canary needs Traefik to split requests between two versions. To use Traefik, add a domain to the app.',
     })
-  const unmounted = missingMounts(live, newSpec).map(({ Target }) => Target)
+  const unmounted = missingMounts(live, newSpec).map(({ Target }) => Target ?? '')
   return {
     Name: canaryName(app),
     Labels: {
@@ -89,7 +90,7 @@ export function promoteCanarySpec(live: RawSpec, next: RawSpec, app: string): Ra
 /** Copies mounts that were added to the live service after the canary started. */
 function withAddedMounts(live: RawSpec, next: RawSpec): RawSpec {
   const unmounted = labelsOf(next)[UNMOUNTED_LABEL]?.split('\n') ?? []
-  const added = missingMounts(live, next).filter(({ Target }) => !unmounted.includes(Target))
+  const added = missingMounts(live, next).filter(({ Target }) => !unmounted.includes(Target ?? ''))
   return added.length === 0 ? next : withMounts(next, [...mountsOf(next), ...added])
 }
 
@@ -97,8 +98,8 @@ const isNodeConstraint = (constraint: string): boolean => /^node\.(?:hostname|id
 
 /** Copies the live service's node constraints, which may have been added after the canary started. */
 function withNodeConstraintsOf(live: RawSpec, next: RawSpec): RawSpec {
-  const nodeConstraints = (live.TaskTemplate.Placement?.Constraints ?? []).filter(isNodeConstraint)
-  const constraints = next.TaskTemplate.Placement?.Constraints ?? []
+  const nodeConstraints = constraintsOf(live).filter(isNodeConstraint)
+  const constraints = constraintsOf(next)
   if (nodeConstraints.length === 0 || constraints.some(isNodeConstraint)) return next
   const Placement = { ...next.TaskTemplate.Placement, Constraints: [...constraints, ...nodeConstraints] }
   return { ...next, TaskTemplate: { ...next.TaskTemplate, Placement } }

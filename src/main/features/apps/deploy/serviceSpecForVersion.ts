@@ -6,6 +6,7 @@ import { AppError } from '#shared/errors.ts'
 import type { AppVersion } from '#shared/model/apps/app.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { swarmRegistry } from '#shared/apps/swarmRegistry.ts'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import type { RawSpec } from '#core/state/read/rawService.ts'
 import { isVersionConstraint, labelsOf, createAppSpec, updateAppSpec, withHealthCheck } from '../appSpec.ts'
@@ -93,9 +94,7 @@ function assertSchedulable(
   { nodeIds, missing }: NonNullable<BuiltVersion['shipped']>,
   nodes: readonly SwarmNode[],
 ): void {
-  const constraints = (spec.TaskTemplate.Placement?.Constraints ?? []).filter(
-    (each) => !isVersionConstraint(app, each),
-  )
+  const constraints = constraintsOf(spec).filter((each) => !isVersionConstraint(app, each))
   const nodesWithImage = nodes.filter(({ id }) => nodeIds.has(id))
   if (eligibleNodes(nodesWithImage, constraints).length > 0) return
   throw new AppError('engine.conflict', `The image is not on any node that is allowed to run ${app}.`, {

@@ -17,6 +17,7 @@ import { hasCanary, findBuiltVersion, canaryConflictError } from '../canary/cana
 import { describeSkippedCommit, findCommitToSkip, withSkipped } from '../autoDeploy/skippedCommit.ts'
 import type { AppTools } from '../appTools.ts'
 import { isLocalImage } from '#shared/apps/localImages.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 
 /** This timeout is short to keep rollbacks fast. A node that times out is assumed to have the image. */
 const IMAGE_CHECK_TIMEOUT_MS = 4000
@@ -47,7 +48,7 @@ export async function switchAppVersion(
         details: { commit: version.commit },
       },
     )
-  const previousImage = spec.TaskTemplate.ContainerSpec?.Image ?? ''
+  const previousImage = imageOf(spec)
   const change = {
     apply: (service: { readonly Spec: typeof spec }) =>
       withSkipped(withVersion(service.Spec, app, version), findCommitToSkip(tools, app, version.commit)),

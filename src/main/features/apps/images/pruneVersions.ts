@@ -2,10 +2,11 @@
 import { readCanaryRecord, readAppRecord } from '#shared/apps/appStateLabels.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
 import type { Engine } from '#core/docker/engine.ts'
-import { imageOf, type RawService, type RawSpec } from '#core/state/read/rawService.ts'
+import type { RawService, RawSpec } from '#core/state/read/rawService.ts'
 import { labelsOf } from '../appSpec.ts'
 import { pruneRegistry } from '../registry/builtInRegistry.ts'
 import { localImageName, versionLabelKey } from '#shared/apps/localImages.ts'
+import { constraintsOf, imageOf } from '#shared/services/dockerSpec.ts'
 import { pruneLocalImages, type RetainedImages } from '../../images/index.ts'
 import { toFamiliarName, toFamiliarRepository } from '#core/images/repoDigests.ts'
 
@@ -18,9 +19,7 @@ export function getRetainedVersions(app: string, services: readonly RawService[]
     return [...(readAppRecord(labels)?.versions ?? []), ...(next === undefined ? [] : [next])]
   })
   const placementLabels = (spec: RawSpec): string[] =>
-    (spec.TaskTemplate.Placement?.Constraints ?? []).flatMap(
-      (constraint) => /^node\.labels\.(.+)==1$/.exec(constraint)?.[1] ?? [],
-    )
+    constraintsOf(spec).flatMap((constraint) => /^node\.labels\.(.+)==1$/.exec(constraint)?.[1] ?? [])
   const all = [...versions.map(({ image }) => image), ...specs.map(imageOf)]
   return {
     images: new Set(all.map(toFamiliarName)),

@@ -5,7 +5,7 @@ import type { AutomationRule } from '#shared/state/automation.ts'
 import type { ClusterDefinition } from '#shared/state/clusterDefinition.ts'
 import type { DefinitionGap } from '#shared/storage/clusterDefinitionManifest.ts'
 import { normalizeRegistry } from '#shared/model/containers/registry.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
 import { parseImage } from '#core/docker/imageReference.ts'
@@ -13,7 +13,7 @@ import { gitServerOf } from '#core/git/gitAddress.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import { owners, type Secrets } from '#core/store/secrets.ts'
 import { createBuildSecretStore } from '../../apps/index.ts'
-import { mountsOf } from '../../services/index.ts'
+import { readCleanMounts } from '../../services/index.ts'
 import {
   exportRevision,
   hasAllValues,
@@ -128,7 +128,7 @@ function isInScope(action: Action, { stack, swarm }: SettingsRequest): boolean {
     swarm.services.some(({ id, name }) => reference === id || reference === name)
   const hasVolume = (volume: string): boolean =>
     swarm.volumes.some(({ name }) => name === volume) ||
-    swarm.services.some(({ spec }) => mountsOf(spec).some(({ Source }) => Source === volume))
+    swarm.services.some(({ spec }) => readCleanMounts(spec).some(({ Source }) => Source === volume))
   if (action.kind === 'backup.test') return hasService(action.name) || hasVolume(action.name)
   if (action.kind === 'backup.create')
     return action.sources.length === 0

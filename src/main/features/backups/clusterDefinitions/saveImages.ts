@@ -3,7 +3,6 @@ import { isInSwarmRegistry, storeService } from '#shared/apps/swarmRegistry.ts'
 import { AppError } from '#shared/errors.ts'
 import type { ClusterDefinition, SavedImage } from '#shared/state/clusterDefinition.ts'
 import { errorMessage } from '#shared/util/errorMessage.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import type { ActionContext } from '#core/actions/defineAction.ts'
@@ -14,6 +13,7 @@ import { isInContainerdStore, repositoryOf } from '#core/images/repoDigests.ts'
 import { resolveImage } from '#core/images/resolveImage.ts'
 import { missingGap, noteGap } from './missingDataWarnings.ts'
 import { isLocalImage } from '#shared/apps/localImages.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 
 const LOOKUP_TIMEOUT_MS = 15_000
 const EXPORT_TIMEOUT_MS = 2 * 60 * 60_000

@@ -5,7 +5,7 @@ import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { volumeKind } from '#shared/storage/shareOptions.ts'
 import { recordOf, type Json } from '#shared/util/json.ts'
 import { toMountFacts } from '#core/state/records/mountsRecord.ts'
-import { mountsOf } from '../../services/index.ts'
+import { readCleanMounts } from '../../services/index.ts'
 import { backupLabel } from '../databases/databaseImages.ts'
 
 export interface SavedMount {
@@ -35,7 +35,7 @@ export function createMountReader({
   )
   return (spec) => {
     const labels = recordOf(spec['Labels'])
-    return mountsOf(spec).map((mount) => {
+    return readCleanMounts(spec).map((mount) => {
       const { Source: source, ReadOnly: readOnly } = mount
       // A spec does not show the options of an external volume.
       const { driver, options = {} } = volumesByName.get(source) ?? toMountFacts(mount)

@@ -14,7 +14,7 @@ import { list, parseRecord, text } from '#core/docker/fieldSchemas.ts'
 import { inspectContainer } from '#core/docker/api/containers.ts'
 import { orNull } from '#core/docker/notFound.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
-import { imageOf, readService, type RawSpec } from '#core/state/read/rawService.ts'
+import { readService, type RawSpec } from '#core/state/read/rawService.ts'
 import {
   movedSpec,
   resolveNodes,
@@ -44,6 +44,7 @@ import { proposeStops, toSpecChange } from '../../services/index.ts'
 import { boundFolderOf, isHostPath } from '#shared/storage/hostPaths.ts'
 import { findContainerFolder, findHostPathUsers, listHostPathInstances } from './restoreHostPath.ts'
 import { constraintFor, replaces } from '#shared/swarm/nodeIdentity.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 
 export type RestoreAction = ActionOf<'backup.restore'>
 

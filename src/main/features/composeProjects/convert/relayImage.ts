@@ -1,6 +1,6 @@
 // The port relay's image is the only one that a project's node may lack. The project must not stop without it.
 import { isRelay } from '#shared/network/portRelay.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import type { RegistryAuthProvider } from '#core/images/credentials.ts'
 import { pullImage } from '#core/images/pullImage.ts'

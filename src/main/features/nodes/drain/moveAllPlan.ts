@@ -11,7 +11,7 @@ import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
 import { runInSlices } from '#core/jobs/runInSlices.ts'
 import { getNode } from '#core/state/read/nodes.ts'
 import { readService } from '#core/state/read/rawService.ts'
-import { mountsOf } from '../../services/index.ts'
+import { readCleanMounts } from '../../services/index.ts'
 import type { NodeTools } from '../nodeTools.ts'
 import { readDrainContext } from './drainContext.ts'
 import { planDrain } from './drainPlan.ts'
@@ -96,7 +96,9 @@ async function findObstacle(
   const ports = service.ports.filter(({ mode }) => mode === 'host')
   if (ports.length > 0)
     return `It publishes a host port on ${hostname}. Move it separately, and point its clients to its new node.`
-  const mounts = service.mountsHostPath ? mountsOf((await readService(engine, service.id, signal)).Spec) : []
+  const mounts = service.mountsHostPath
+    ? readCleanMounts((await readService(engine, service.id, signal)).Spec)
+    : []
   return mounts.some(({ Source }) => Source.endsWith('/docker.sock'))
     ? `It uses the Docker socket of ${hostname}. Move it separately, to a node with the same role.`
     : null

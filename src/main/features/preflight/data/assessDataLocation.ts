@@ -12,7 +12,7 @@ import type { Mounts } from '#core/state/records/mountsRecord.ts'
 import {
   locateData,
   maxTasksPerNode,
-  mountsOf,
+  readCleanMounts,
   readMountedTasks,
   replicaCount,
   summarizeSpec,
@@ -50,7 +50,7 @@ import { findStaleCopyRisk } from './staleCopyRisk.ts'
  * data was restored or migrated.
  */
 export const getStorageFingerprint = (spec: ServiceSpec): string =>
-  stableStringify([writableVolumeNames(mountsOf(spec)), summarizeSpec(spec).constraints])
+  stableStringify([writableVolumeNames(readCleanMounts(spec)), summarizeSpec(spec).constraints])
 
 const writableVolumeNames = (mounts: Mounts): string[] =>
   mounts.flatMap(({ Type, Source, ReadOnly }) => (Type === 'volume' && !ReadOnly ? Source : []))
@@ -75,7 +75,7 @@ export interface Assessment {
 }
 
 export function mayAffectData(change: SpecChange): boolean {
-  if (dataMounts(mountsOf(change.before)).length === 0) return false
+  if (dataMounts(readCleanMounts(change.before)).length === 0) return false
   const isStopping = replicaCount(change.after) === 0 && replicaCount(change.before) !== 0
   return isStopping || startsTasks(change) || changesMounts(change) || changesConstraints(change)
 }
@@ -89,7 +89,10 @@ export const createAssessmentDeps = (
   nodes,
   managerId: context.state.info?.nodeId,
   moves: context.state.dataFacts?.moves ?? [],
-  readHostPath: createHostPathReader(dataMounts(changes.flatMap(({ before }) => mountsOf(before))), context),
+  readHostPath: createHostPathReader(
+    dataMounts(changes.flatMap(({ before }) => readCleanMounts(before))),
+    context,
+  ),
 })
 
 /** Checks each change for a risk of data loss. Services that have no data yet are left out of the result. */
@@ -213,7 +216,7 @@ async function locateStoppedServiceData(
   savedLocation: LastLocation | null,
   deps: AssessmentDeps,
 ): Promise<DataLocation | null> {
-  const mounts = mountsOf(before)
+  const mounts = readCleanMounts(before)
   // Prefer the location in the service's label to the one saved here, which is outdated if another installation of
   // Swarmdeck moved and stopped the service.
   const saved = [readStoppedLocation(id, before), savedLocation].filter((each) => each !== null)
@@ -235,7 +238,7 @@ async function locateStoppedServiceData(
 /** Searches for the service's volumes. If it has none, searches for its host paths. */
 async function findNodesWithData(spec: ServiceSpec, { nodes, readVolumes, readHostPath }: AssessmentDeps) {
   const all = [...nodes.values()]
-  const names = writableVolumeNames(mountsOf(spec))
+  const names = writableVolumeNames(readCleanMounts(spec))
   if (names.length > 0) {
     const volumes = await readVolumes(names)
     const found = all.filter(({ id }) => volumes.get(id)?.some(({ name }) => names.includes(name)))

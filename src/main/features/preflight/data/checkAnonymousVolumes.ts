@@ -7,9 +7,9 @@ import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import { getPath, recordOf } from '#shared/util/json.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
+import { mountsOf, imageOf } from '#shared/services/dockerSpec.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import { isSpecChange, type ProposedService } from '#core/actions/proposal.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import { inspectImage } from '#core/docker/api/images.ts'
 import { readService } from '#core/state/read/rawService.ts'
 import { replicaCount, summarizeSpec, toSpecChange } from '../../services/index.ts'
@@ -69,7 +69,7 @@ function findUnnamedMounts(
 ): PreflightProblem[] {
   return services.filter(mayHaveUnnamedData).flatMap(({ name, after }) => {
     const anonymous = new Set(declared.get(name))
-    for (const mount of after.TaskTemplate?.ContainerSpec?.Mounts ?? []) {
+    for (const mount of mountsOf(after)) {
       const { Type, Source, Target, ReadOnly } = mount
       // With driver options, the data is on a share or in a host folder.
       const isAnonymous =

@@ -9,13 +9,12 @@ import { DATA_FOLDERS_CHOICE } from '#shared/storage/dataFolders.ts'
 import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { imageOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import { isSpecChange, type ProjectService, type ProposedService } from '#core/actions/proposal.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import {
   findEligibleNodes,
-  mountsOf,
+  readCleanMounts,
   nodeNames,
   readServices,
   replicaCount,
@@ -219,7 +218,7 @@ async function checkTask(
     // Docker's list omits the content of a volume that the image declares.
     const findTarget = (path: string) => targets.find((each) => getsMount(each) && isInFolder(path, each))
     const volumes = targets.some(getsMount)
-      ? [{ containerId: task.containerId, named: mountsOf(before).map(({ Source }) => Source) }]
+      ? [{ containerId: task.containerId, named: readCleanMounts(before).map(({ Source }) => Source) }]
       : []
     if (volumes.length > 0)
       for (const { target } of await findAnonymousData(

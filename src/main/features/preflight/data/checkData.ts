@@ -3,7 +3,7 @@ import { BASE_IMAGE_LABEL } from '#shared/databases/baseImage.ts'
 import { databaseStorage } from '#shared/databases/databaseStorage.ts'
 import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { formatList } from '#core/actions/previewText.ts'
-import { mountsOf, summarizeSpec } from '../../services/index.ts'
+import { readCleanMounts, summarizeSpec } from '../../services/index.ts'
 import { asDataLoss, forEachService, warning, type Check } from '../check.ts'
 import { findSwappedMounts, isDisposable, mountAt } from './dataRisk.ts'
 
@@ -26,7 +26,7 @@ export const checkDataLocation: Check = (_, { assessments }) =>
 export const checkUnmountedData = forEachService((service, facts) => {
   const { name, before, after } = service
   if (before === null || before === after || facts.managesData) return null
-  const remaining = mountsOf(after)
+  const remaining = readCleanMounts(after)
   const { written } = summarizeSpec(before)
   const assessment = facts.assessments.find(({ change }) => change.name === name)
   const { replacedVolumes = [] } = assessment?.change ?? service
@@ -35,7 +35,7 @@ export const checkUnmountedData = forEachService((service, facts) => {
   const warnsAboutSwap = (type: string, source: string): boolean =>
     (swapped.some(({ used }) => used.Source === source) || (facts.isUnattended && type === 'bind')) &&
     !assessment?.risks.some(({ volumes }) => volumes.includes(source))
-  const unmounted = mountsOf(before).filter(
+  const unmounted = readCleanMounts(before).filter(
     ({ Type, Source, Target }) =>
       written.includes(Source) &&
       !isDisposable(after, Target) &&

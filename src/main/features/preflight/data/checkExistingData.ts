@@ -4,7 +4,7 @@ import { classifyMount, hostPathOf } from '#shared/storage/classifyMount.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import { toMountFacts } from '#core/state/records/mountsRecord.ts'
-import { findEligibleNodes, mountsOf, replicaCount } from '../../services/index.ts'
+import { findEligibleNodes, readCleanMounts, replicaCount } from '../../services/index.ts'
 import { asDataLoss, warning, type Check, type PreflightProblem } from '../check.ts'
 
 export const checkExistingData: Check = async (
@@ -13,8 +13,8 @@ export const checkExistingData: Check = async (
 ) => {
   const added = (managesData ? [] : services).flatMap((service) => {
     const { before, after, replacedVolumes = [] } = service
-    const known = [...mountsOf(before ?? {}).map(({ Source }) => Source), ...replacedVolumes]
-    return mountsOf(after).flatMap((each) => {
+    const known = [...readCleanMounts(before ?? {}).map(({ Source }) => Source), ...replacedVolumes]
+    return readCleanMounts(after).flatMap((each) => {
       const mount = toMountFacts(each)
       const isLocal = hostPathOf(mount) === null && classifyMount(mount, after.Labels ?? {}) === 'local'
       return isLocal && !known.includes(each.Source) ? { ...service, mount, isWritten: !each.ReadOnly } : []

@@ -1,7 +1,6 @@
 // A new mount below a project's volume hides the files that the volume has at that path.
 import { posix } from 'node:path'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
-import { listMounts } from '#shared/services/serviceSettings.ts'
+import { mountsOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
 import { isPlaceholder } from '#core/compose/mountedFiles.ts'
@@ -9,7 +8,7 @@ import { readContainerArchive } from '#core/docker/api/containers.ts'
 import { orNull } from '#core/docker/notFound.ts'
 import { tarEntries } from '#core/docker/tarEntries.ts'
 import type { Mounts } from '#core/state/records/mountsRecord.ts'
-import { mountsOf, type MountedTask } from '../../services/index.ts'
+import { readCleanMounts, type MountedTask } from '../../services/index.ts'
 import { asDataLoss, forEachService, warning, type Facts } from '../check.ts'
 import { isDisposable, mountAt } from './dataRisk.ts'
 
@@ -17,8 +16,8 @@ const TIMEOUT_MS = 60_000
 
 export const checkHiddenFiles = forEachService(async (service, facts) => {
   const { name, before, after, project } = service
-  const current = project ? mountsOf(before ?? {}) : []
-  for (const mount of mountsOf(after)) {
+  const current = project ? readCleanMounts(before ?? {}) : []
+  for (const mount of readCleanMounts(after)) {
     const target = cleanPath(mount.Target)
     const [parent] = current
       .filter(({ Target }) => isInFolder(target, cleanPath(Target)))
@@ -43,7 +42,7 @@ export const checkHiddenFiles = forEachService(async (service, facts) => {
 const locate = (spec: ServiceSpec | null, { Source, Target }: Mounts[number]): string =>
   posix.join(
     Source,
-    listMounts(spec ?? {}).find((each) => each.Target === Target)?.VolumeOptions?.Subpath ?? '',
+    mountsOf(spec ?? {}).find((each) => each.Target === Target)?.VolumeOptions?.Subpath ?? '',
   )
 
 /** Returns null if the path has no file with content. */

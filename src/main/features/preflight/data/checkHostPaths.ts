@@ -1,7 +1,7 @@
 // Refuses an update that mounts a host path that no eligible node has, because the new tasks could not start.
 import { isDesktopNode } from '#shared/swarm/capabilities.ts'
 import { isStoppedSpec } from '#core/state/read/stoppedSpec.ts'
-import { findEligibleNodes, mountsOf, planHostFolders, replicaCount } from '../../services/index.ts'
+import { findEligibleNodes, readCleanMounts, planHostFolders, replicaCount } from '../../services/index.ts'
 import type { ProposedService } from '#core/actions/proposal.ts'
 import type { Check, Facts, PreflightProblem } from '../check.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
@@ -15,7 +15,7 @@ async function checkService(service: ProposedService, facts: Facts): Promise<Pre
   const isSkipped = facts.isViewer || facts.managesData || isStoppedSpec(after) || replicaCount(after) === 0
   if (before === null || !restarts || isSkipped) return known ?? []
   // The running tasks show that their paths exist.
-  const existing = mountsOf(before).map(({ Source }) => Source)
+  const existing = readCleanMounts(before).map(({ Source }) => Source)
   const context = { ...facts, existing, mayCreate: facts.mayCreateFolders }
   const missing = (known ?? (await planHostFolders([service], context)).findings).find(
     ({ code, hostPath }) => code === 'plan.hostPathMissing' && !existing.includes(hostPath),

@@ -1,28 +1,27 @@
 // Checks that a refactored Compose project, or another clone of it, keeps the files of its mounts.
 import { parseImage } from '#core/docker/imageReference.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { imageOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import { isPlaceholder } from '#core/compose/mountedFiles.ts'
 import type { Mounts } from '#core/state/records/mountsRecord.ts'
-import { mountsOf } from '../../services/index.ts'
+import { readCleanMounts } from '../../services/index.ts'
 import { asDataLoss, forEachService, warning, type Check } from '../check.ts'
 import { addressOf, isDisposable, mountAt } from './dataRisk.ts'
 import { dataMounts } from './inspectLocalData.ts'
 
 /** Finds new, empty storage that takes the place of data under another service or target. */
 export const checkRenamedData: Check = (services) => {
-  const kept = services.flatMap(({ after }) => mountsOf(after))
-  const existing = services.flatMap(({ before }) => mountsOf(before ?? {}))
+  const kept = services.flatMap(({ after }) => readCleanMounts(after))
+  const existing = services.flatMap(({ before }) => readCleanMounts(before ?? {}))
   return services.flatMap(({ name, before, after, project }) => {
     if (project === undefined) return []
-    const known = [...existing, ...project.orphans.flatMap(({ spec }) => mountsOf(spec))]
-    const added = dataMounts(mountsOf(after)).filter((each) => !known.some(isSameAs(each)))
+    const known = [...existing, ...project.orphans.flatMap(({ spec }) => readCleanMounts(spec))]
+    const added = dataMounts(readCleanMounts(after)).filter((each) => !known.some(isSameAs(each)))
     const newFolder = added.find(({ Target }) => cleanPath(Target) in project.sources)
     return (before ? [{ name, spec: before }] : project.orphans).flatMap(({ name: owner, spec }) =>
-      dataMounts(mountsOf(spec)).flatMap((used) => {
+      dataMounts(readCleanMounts(spec)).flatMap((used) => {
         // `checkDataLocation` covers another source at the same path of the same service.
-        const isCovered = before !== null && mountAt(mountsOf(after), used.Target) !== undefined
+        const isCovered = before !== null && mountAt(readCleanMounts(after), used.Target) !== undefined
         const isRelated =
           before !== null || parseImage(imageOf(spec)).path === parseImage(imageOf(after)).path
         const next = mountAt(added, used.Target) ?? (isRelated ? newFolder : undefined)
@@ -48,9 +47,9 @@ export const checkEmptiedMounts = forEachService(async (service, facts) => {
   const folder = Object.entries(project?.emptied ?? {}).find(
     ([target]) =>
       listFiles(before ?? {}).some((path) => isInFolder(path, target) && !remaining.includes(path)) ||
-      mountsOf(before ?? {}).some(
+      readCleanMounts(before ?? {}).some(
         ({ Source, Target }) =>
-          cleanPath(Target) === target && !mountsOf(after).some((each) => each.Source === Source),
+          cleanPath(Target) === target && !readCleanMounts(after).some((each) => each.Source === Source),
       ),
   )
   if (folder === undefined || (await facts.readRunningTasks(service)).length === 0) return null

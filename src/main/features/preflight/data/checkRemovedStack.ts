@@ -1,17 +1,17 @@
 // Volumes outlast their stack, so a new service is compared with the removed service whose place it takes.
 import { databaseStorage } from '#shared/databases/databaseStorage.ts'
-import { mountsOf, nodeNames } from '../../services/index.ts'
+import { readCleanMounts, nodeNames } from '../../services/index.ts'
 import { asDataLoss, warning, type Check, type PreflightProblem } from '../check.ts'
 import { describeIgnoredVariables } from '../databases/checkDatabasePassword.ts'
 import { addressOf, isDisposable, mountAt } from './dataRisk.ts'
 import { dataMounts } from './inspectLocalData.ts'
 
 export const checkRemovedStack: Check = async (services, { readVolumes, nodes }) => {
-  const mounted = services.flatMap(({ after }) => mountsOf(after).map(({ Source }) => Source))
+  const mounted = services.flatMap(({ after }) => readCleanMounts(after).map(({ Source }) => Source))
   const candidates = services.flatMap(({ name, after, predecessor }) => {
     if (predecessor === undefined) return []
-    const swaps = dataMounts(mountsOf(predecessor.spec)).flatMap((used) => {
-      const next = mountAt(mountsOf(after), used.Target)
+    const swaps = dataMounts(readCleanMounts(predecessor.spec)).flatMap((used) => {
+      const next = mountAt(readCleanMounts(after), used.Target)
       const isHarmless =
         mounted.includes(used.Source) ||
         isDisposable(after, used.Target) ||

@@ -7,7 +7,7 @@ import type { ProposedService } from '#core/actions/proposal.ts'
 import { listStaleVolumes } from '#core/state/health/shareFindings.ts'
 import { isStoppedSpec } from '#core/state/read/stoppedSpec.ts'
 import { listShareLocations, toMountFacts } from '#core/state/records/mountsRecord.ts'
-import { mountsOf, replicaCount, summarizeSpec } from '../../services/index.ts'
+import { readCleanMounts, replicaCount, summarizeSpec } from '../../services/index.ts'
 import {
   asDataLoss,
   forEachService,
@@ -17,7 +17,7 @@ import {
   type PreflightProblem,
 } from '../check.ts'
 import { eligibleNodes, mayRunWhenStarted } from '#shared/swarm/constraintMatch.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { mountsOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { isImageConstraint } from '#shared/swarm/imageConstraint.ts'
 
 type ShareUser = Pick<ProposedService, 'name' | 'before' | 'after' | 'replacedVolumes'>
@@ -28,7 +28,7 @@ const startsAgain = ({ before, after }: ShareUser): boolean =>
 /** Returns the writable shares for which the change could bring a second location into use. */
 export function listMovingShares(service: ShareUser, nodes: readonly SwarmNode[], managesData = false) {
   const { before, after, replacedVolumes = [] } = service
-  const mounts = mountsOf(after).filter(
+  const mounts = readCleanMounts(after).filter(
     ({ ReadOnly, Source }) => !ReadOnly && !replacedVolumes.includes(Source),
   )
   const locations = listShareLocations(mounts)
@@ -40,7 +40,7 @@ export function listMovingShares(service: ShareUser, nodes: readonly SwarmNode[]
   const oldNodes = before === null ? [] : allowedBy(before)
   const allNodes = [...new Set([...oldNodes, ...allowedBy(after)])]
   const gainsNodes = !managesData && (allNodes.length > oldNodes.length || startsAgain(service))
-  const current = listShareLocations(before === null ? [] : mountsOf(before))
+  const current = listShareLocations(before === null ? [] : readCleanMounts(before))
   return mounts.map(toMountFacts).flatMap(({ source: volume, options = {} }) => {
     const [location, live] = [locations.get(volume), current.get(volume)]
     if (location === undefined || (location === live && !gainsNodes)) return []
@@ -90,15 +90,15 @@ export const checkShareLocation: Check = async (services, facts) => {
 export const checkNewShares = forEachService(async (service, facts) => {
   const { id, name, before, after } = service
   const { checkNewMount, signal } = facts
-  const shares = listShareLocations(mountsOf(after))
+  const shares = listShareLocations(readCleanMounts(after))
   if (!checkNewMount || facts.isPreview || shares.size === 0 || replicaCount(after) === 0) return null
   const allowed = eligibleNodes(facts.nodes.values(), summarizeSpec(after).constraints)
   const warnings: string[] = []
   try {
-    for (const { source, options = {} } of mountsOf(after).map(toMountFacts)) {
+    for (const { source, options = {} } of readCleanMounts(after).map(toMountFacts)) {
       const isTested = (node: SwarmNode): boolean =>
         before !== null &&
-        mountsOf(before).some(({ Source }) => Source === source) &&
+        readCleanMounts(before).some(({ Source }) => Source === source) &&
         mayRunWhenStarted(summarizeSpec(before), node)
       const nodeIds = allowed.flatMap((node) => (isTested(node) ? [] : node.id))
       if (!shares.has(source) || nodeIds.length === 0) continue
@@ -126,7 +126,9 @@ export const checkNewShares = forEachService(async (service, facts) => {
 export const checkUnfinishedRelocation = forEachService((service) => {
   const { name, before, after, replacedVolumes = [] } = service
   if (!startsAgain(service)) return null
-  const mounted = mountsOf(after).flatMap(({ Source }) => (replacedVolumes.includes(Source) ? [] : Source))
+  const mounted = readCleanMounts(after).flatMap(({ Source }) =>
+    replacedVolumes.includes(Source) ? [] : Source,
+  )
   const volumes = readUnfinishedMoves(before?.Labels ?? {}, mounted).map((move) => move.name)
   if (volumes.length === 0) return null
   const message = `${name} could write to two locations, because recreating ${formatList(volumes)} has not finished.`
@@ -142,7 +144,7 @@ export const checkStaleMount = forEachService(
     const service = state.services.get(id ?? '')
     if (service === undefined || !restarts || isStoppedSpec(after)) return null
     // Docker leaks the mount when it fails to populate the volume, which it skips with nocopy.
-    const populated = (after.TaskTemplate?.ContainerSpec?.Mounts ?? [])
+    const populated = mountsOf(after)
       .filter((mount) => mount.VolumeOptions?.NoCopy !== true)
       .map((mount) => mount.Source)
     const stale = listStaleVolumes(service, state).filter(

@@ -1,19 +1,18 @@
 // Under Compose, all containers see the same mounted folder. In a swarm, each node would have its own volume.
 import { folderLabel, listFolderVersions } from '#shared/compose/folderVolumes.ts'
-import { listMounts } from '#shared/services/serviceSettings.ts'
 import { classifyMount } from '#shared/storage/classifyMount.ts'
+import { mountsOf } from '#shared/services/dockerSpec.ts'
 import { toMountFacts } from '#core/state/records/mountsRecord.ts'
-import { findEligibleNodes, mountsOf, replicaCount } from '../../services/index.ts'
+import { findEligibleNodes, readCleanMounts, replicaCount } from '../../services/index.ts'
 import { asDataLoss, staysInPlace, warning, type Check } from '../check.ts'
 
 export const checkSplitFolders: Check = (services, facts) => {
   const uses = (staysInPlace(facts) ? services : []).flatMap(({ name, after }) =>
-    mountsOf(after).flatMap((mount) => {
+    readCleanMounts(after).flatMap((mount) => {
       // A restored volume has no label.
       const folder =
-        listMounts(after).find(({ Source }) => Source === mount.Source)?.VolumeOptions?.Labels?.[
-          folderLabel
-        ] ?? listFolderVersions(after).find(({ target }) => target === mount.Target)?.folder
+        mountsOf(after).find(({ Source }) => Source === mount.Source)?.VolumeOptions?.Labels?.[folderLabel] ??
+        listFolderVersions(after).find(({ target }) => target === mount.Target)?.folder
       const isLocal = classifyMount(toMountFacts(mount), after.Labels ?? {}) === 'local'
       return folder && isLocal && replicaCount(after) !== 0 ? { name, after, mount, folder } : []
     }),

@@ -2,11 +2,11 @@
 import { hostPathOf } from '#shared/storage/classifyMount.ts'
 import { isDesktopNode } from '#shared/swarm/capabilities.ts'
 import { toMountFacts } from '#core/state/records/mountsRecord.ts'
-import { findEligibleNodes, mountsOf, replicaCount } from '../../services/index.ts'
+import { findEligibleNodes, readCleanMounts, replicaCount } from '../../services/index.ts'
 import { forEachService, warning } from '../check.ts'
 
 export const checkWindowsPaths = forEachService(({ name, after }, { nodes }) => {
-  const path = mountsOf(after)
+  const path = readCleanMounts(after)
     .map((mount) => hostPathOf(toMountFacts(mount)) ?? '')
     .find((each) => /^(?:[a-z]:|\\\\)/i.test(each))
   if (path === undefined || replicaCount(after) === 0) return null

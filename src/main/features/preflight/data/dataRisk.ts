@@ -15,7 +15,7 @@ import {
   constraintFor,
   findEligibleNodes,
   maxTasksPerNode,
-  mountsOf,
+  readCleanMounts,
   nodeNames,
   replicaCount,
   summarizeSpec,
@@ -44,7 +44,7 @@ export const changesConstraints = ({ before, after }: SpecChange): boolean =>
   stableStringify(summarizeSpec(before).constraints) !== stableStringify(summarizeSpec(after).constraints)
 
 export const changesMounts = ({ before, after }: SpecChange): boolean =>
-  stableStringify(mountsOf(before)) !== stableStringify(mountsOf(after))
+  stableStringify(readCleanMounts(before)) !== stableStringify(readCleanMounts(after))
 
 export const mountAt = (mounts: Mounts, target: string) =>
   mounts.find(({ Target }) => cleanPath(Target) === cleanPath(target))
@@ -60,7 +60,7 @@ export function findSwappedMounts(
   { before, after, replacedVolumes = [] }: SpecChange,
   { mounts }: DataLocation,
 ): MountSwap[] {
-  const [current, nextMounts] = [mountsOf(before), mountsOf(after)]
+  const [current, nextMounts] = [readCleanMounts(before), readCleanMounts(after)]
   return dataMounts(mounts).flatMap((used) => {
     const next = mountAt(nextMounts, used.Target)
     return next === undefined ||
@@ -94,8 +94,8 @@ export function findLocalMounts(
   { before, after, replacedVolumes = [] }: SpecChange,
   { mounts }: DataLocation,
 ): Mounts {
-  const remaining = new Set(dataMounts(mountsOf(after)).map(({ Source }) => Source))
-  const local = dataMounts(mounts.length > 0 ? mounts : mountsOf(before)).filter(
+  const remaining = new Set(dataMounts(readCleanMounts(after)).map(({ Source }) => Source))
+  const local = dataMounts(mounts.length > 0 ? mounts : readCleanMounts(before)).filter(
     (mount) =>
       classifyIn(after, mount) === 'local' &&
       remaining.has(mount.Source) &&

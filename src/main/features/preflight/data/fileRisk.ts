@@ -5,7 +5,7 @@ import { readCanaryRecord } from '#shared/apps/appStateLabels.ts'
 import { databaseKindOf } from '#shared/databases/databaseStorage.ts'
 import type { Fix } from '#shared/fix.ts'
 import { BEFORE_LABEL, RUN_ONCE_LABEL } from '#shared/model/swarm/service.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { imageOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { listMarked } from '#shared/storage/classifyMount.ts'
 import { keepFolderChoiceId } from '#shared/storage/dataFolders.ts'
 import { isPinned } from '#shared/swarm/dataPin.ts'
@@ -14,8 +14,7 @@ import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import type { SpecChange } from '#core/actions/proposal.ts'
 import { nameFromPath } from '#core/compose/adaptToSwarm/generatedNames.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
-import { constraintFor, mountsOf, summarizeSpec } from '../../services/index.ts'
+import { constraintFor, readCleanMounts, summarizeSpec } from '../../services/index.ts'
 import type { Facts } from '../check.ts'
 import { mountAt } from './dataRisk.ts'
 
@@ -65,7 +64,7 @@ export function adviseOnFiles(
   const disposable = [...new Set([...listMarked(after.Labels ?? {}, 'disposable'), ...folders, ...loose])]
   const toAdvice = (hint: string, fixes: Fix[]) => ({ hint: `${hint} ${adviseLabel(disposable)}`, fixes })
   const toVolume = (folder: string) => `${key}_${nameFromPath(folder)}`
-  const findSource = (folder: string) => mountAt(mountsOf(after), folder)?.Source
+  const findSource = (folder: string) => mountAt(readCleanMounts(after), folder)?.Source
   if (before.Labels?.[STACK_LABEL] !== undefined && loose.length === 0) {
     const pin = node ? constraintFor(node, nodes) : 'a node’s name'
     if (folders.some(findSource))

@@ -2,14 +2,14 @@
 import { AppError } from '#shared/errors.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import type { RawService, RawSpec } from '#core/state/read/rawService.ts'
-import { mountsOf, summarizeSpec } from '../../services/index.ts'
+import { readCleanMounts, summarizeSpec } from '../../services/index.ts'
 import { assessData, createAssessmentDeps } from './assessDataLocation.ts'
 import type { PreflightContext } from '../check.ts'
 
 /** Returns null if any node will do. Throws AppError `data.atRisk` if the location is unknown. */
 export async function findDataNodes({ ID: id, Spec }: RawService, context: PreflightContext) {
   const { constraints, localVolumes, hostPaths, readOnlyPaths = [] } = summarizeSpec(Spec)
-  const local = mountsOf(Spec).filter(({ Source }) =>
+  const local = readCleanMounts(Spec).filter(({ Source }) =>
     [...localVolumes, ...hostPaths, ...readOnlyPaths].includes(Source),
   )
   if (local.length === 0) return null

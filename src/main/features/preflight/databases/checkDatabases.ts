@@ -8,9 +8,9 @@ import { readMounts } from '#shared/services/serviceSettings.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import { withoutDigest } from '#shared/text/strings.ts'
 import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { imageOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { isSpecChange, type ProposedService } from '#core/actions/proposal.ts'
-import { imageOf, rawSpec } from '#core/state/read/rawService.ts'
+import { rawSpec } from '#core/state/read/rawService.ts'
 import {
   checkFloatingDatabase,
   checkManagedVersion,

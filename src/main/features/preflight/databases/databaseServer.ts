@@ -6,10 +6,9 @@ import type { DatabaseKind } from '#shared/model/data/databaseStorage.ts'
 import { classifyMount, hostPathOf, type MountFacts } from '#shared/storage/classifyMount.ts'
 import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { locationOf } from '#shared/storage/shareLocation.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { imageOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { toMountFacts } from '#core/state/records/mountsRecord.ts'
-import { mountsOf } from '../../services/index.ts'
+import { readCleanMounts } from '../../services/index.ts'
 import { isDisposable, mountAt } from '../data/dataRisk.ts'
 
 export interface DatabaseServer {
@@ -30,7 +29,7 @@ export type NodeVolumes = ReadonlyMap<string, Pick<MountFacts, 'driver' | 'optio
 /** Returns null for a client, for a read-only mount, and for a folder that a template makes unique. */
 export function findDatabaseServer(spec: ServiceSpec): DatabaseServer | null {
   const storage = databaseStorage(spec)
-  const mount = storage?.mount && mountAt(mountsOf(spec), storage.mountAt)
+  const mount = storage?.mount && mountAt(readCleanMounts(spec), storage.mountAt)
   if (!storage || !mount || mount.ReadOnly) return null
   const { Mounts, Command, Args, Env } = spec.TaskTemplate?.ContainerSpec ?? {}
   const command = [...(Command ?? []), ...(Args ?? [])]
@@ -81,7 +80,7 @@ export const findDatabaseMounts = (
   server: DatabaseServer,
   volumes?: NodeVolumes,
 ): string[] =>
-  mountsOf(spec).flatMap((mount) => {
+  readCleanMounts(spec).flatMap((mount) => {
     const root = rootOf(resolveMount(toMountFacts(mount), volumes))
     const subpath = spec.TaskTemplate?.ContainerSpec?.Mounts?.find(({ Target }) => Target === mount.Target)
       ?.VolumeOptions?.Subpath

@@ -2,7 +2,6 @@
 import { withoutDigest } from '#shared/text/strings.ts'
 import { optionFix } from '#shared/fix.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import { parseImage } from '#core/docker/imageReference.ts'
 import { inspectImage } from '#core/docker/api/images.ts'
 import { orNull } from '#core/docker/notFound.ts'
@@ -11,6 +10,7 @@ import { classifyPullFailure, getPullFixes, isOffline } from '#core/images/pullF
 import { findEligibleNodes, maxTasksPerNode, nodeNames, replicaCount } from '../../services/index.ts'
 import { forEachService, warning, type Facts, type PreflightProblem } from '../check.ts'
 import { isLocalImage } from '#shared/apps/localImages.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 
 const NODE_TIMEOUT_MS = 4000
 const MAX_NODES = 20

@@ -1,7 +1,6 @@
 // Docker fills a volume from the image only while the volume is empty, so it hides the files of later builds.
 import type { PlanFinding } from '#shared/model/swarm/stack.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
-import { listMounts } from '#shared/services/serviceSettings.ts'
+import { mountsOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import { folderLabel } from '#shared/compose/folderVolumes.ts'
 import type { BuildDigest } from './hashBuilds.ts'
@@ -13,7 +12,7 @@ export const COPIES_LABEL = 'swarmdeck.copies'
 /** For a volume that replaces a folder, `planVolumeFiles` compares the files that come from the project. */
 export const listHiddenCopies = (spec: ServiceSpec, { copies }: Pick<BuildDigest, 'copies'>) =>
   [...copies].flatMap(([target, hash]) => {
-    const [{ Type, Source: volume, VolumeOptions } = {}] = listMounts(spec)
+    const [{ Type, Source: volume, VolumeOptions } = {}] = mountsOf(spec)
       .filter(({ Target }) => isInFolder(target, cleanPath(Target ?? '')))
       .toSorted((a, b) => (b.Target?.length ?? 0) - (a.Target?.length ?? 0))
     const isCompared = hash !== null && VolumeOptions?.Labels?.[folderLabel] !== undefined
@@ -27,7 +26,7 @@ export const warnAboutHiddenCopies = (
   current: { readonly spec: ServiceSpec; readonly hashes: string },
 ): PlanFinding[] =>
   listHiddenCopies(spec, build)
-    .filter(({ volume }) => listMounts(current.spec).some(({ Source }) => Source === volume))
+    .filter(({ volume }) => mountsOf(current.spec).some(({ Source }) => Source === volume))
     .filter(({ hash }) => hash === null || !current.hashes.includes(hash))
     .map(({ volume, target }) => ({
       severity: 'warning',

@@ -1,12 +1,12 @@
 // The steps that build a plan's images and copy them to the nodes. They change no service.
 import { isPinnedImage, parseBuiltImage } from '#shared/apps/localImages.ts'
 import { AppError } from '#shared/errors.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import type { StepTools } from '#core/actions/acceptedAction.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import type { Step } from '#core/actions/steps.ts'
 import { streamOutput } from '#core/actions/streamOutput.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import { tagImage } from '#core/docker/api/images.ts'
 import { repositoryOf } from '#core/images/repoDigests.ts'
 import { listNodes } from '#core/state/read/nodes.ts'

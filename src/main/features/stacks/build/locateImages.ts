@@ -4,9 +4,9 @@ import { isIdTag, localImageName, parseBuiltImage, toIdRepository } from '#share
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { getPath, withPath, type Json } from '#shared/util/json.ts'
 import { waitAtMost, withTimeout } from '#shared/util/withTimeout.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
 import { formatList } from '#core/actions/previewText.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import { listImages } from '#core/docker/api/images.ts'
 import { listRepoDigests } from '#core/images/repoDigests.ts'
 import { forEachConcurrent } from '#core/jobs/forEachConcurrent.ts'
@@ -14,7 +14,7 @@ import { labelMap, list } from '#core/docker/fieldSchemas.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import { summarizeError } from '../../images/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'
-import { constraintsOf } from '../model/storageGroups.ts'
+import { listStorageConstraints } from '../model/storageGroups.ts'
 
 export interface NamedSpec {
   readonly name: string
@@ -166,7 +166,7 @@ export function locateImages(
 export function listEligibleNodes(services: readonly NamedSpec[], nodes: readonly SwarmNode[]): SwarmNode[] {
   const eligible = new Set(
     services.flatMap(({ name, spec }) =>
-      findEligibleNodes(name, withPath(spec, CONSTRAINTS, constraintsOf(spec)), nodes),
+      findEligibleNodes(name, withPath(spec, CONSTRAINTS, listStorageConstraints(spec)), nodes),
     ),
   )
   return nodes.filter((node) => eligible.has(node))
@@ -211,5 +211,5 @@ export function withBuildConstraint(spec: Json, image: string): Json {
   const built = parseBuiltImage(image)
   return built === null
     ? spec
-    : withPath(spec, CONSTRAINTS, [...constraintsOf(spec), `node.labels.${built.label}==1`])
+    : withPath(spec, CONSTRAINTS, [...listStorageConstraints(spec), `node.labels.${built.label}==1`])
 }

@@ -1,9 +1,8 @@
 // A build is named after its whole context, so two builds with different names can produce the same image.
 import { isBuildTag } from '#shared/apps/localImages.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { imageOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { STACK_IMAGE_LABEL } from '#shared/util/dockerLabels.ts'
 import { withPath } from '#shared/util/json.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import { repositoryOf } from '#core/images/repoDigests.ts'
 
 export const isSameImage = (a: string, b: string): boolean =>

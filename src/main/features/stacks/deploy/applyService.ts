@@ -1,7 +1,6 @@
 // Creates or updates one service during a stack deploy. The request is safe to retry if its response is lost.
 import { AppError } from '#shared/errors.ts'
 import { withObjectIds, type ObjectIds } from '#core/compose/convert/secretsAndConfigs.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import type { Json } from '#core/compose/buildDeployRequests.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import {
@@ -18,6 +17,7 @@ import { toSwarmError } from '#core/docker/swarmError.ts'
 import { inspectServiceById, createService, updateService } from '#core/docker/api/services.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 import { stableStringify, withPath } from '#shared/util/json.ts'
+import { constraintsOf, imageOf } from '#shared/services/dockerSpec.ts'
 import { getCredentialSource } from '../model/serviceRegistryCredentials.ts'
 import { parseLiveService, type LiveService, CONSTRAINTS } from '../model/readLiveSwarm.ts'
 import { MAX_UPDATE_ATTEMPTS, isOutOfSequence } from '#core/docker/retryOnConflict.ts'
@@ -116,8 +116,8 @@ async function keepPin(
   if (pin === undefined) return body
   const networks = await readNetworks()
   const [before, after] = [canonicalizeSpec(spec, networks), canonicalizeSpec(body, networks)]
-  const current = before.TaskTemplate?.Placement?.Constraints ?? []
-  const next = after.TaskTemplate?.Placement?.Constraints ?? []
+  const current = constraintsOf(before)
+  const next = constraintsOf(after)
   if (restartsTasks(before, after) || stableStringify(current) !== stableStringify(next)) return body
   return withPath(body, CONSTRAINTS, [...next, ...pin])
 }

@@ -1,7 +1,6 @@
 // Moves the files in a service's containers to its new volumes. Scaling down would delete the containers, so a
 // constraint that no node meets stops the tasks, from the copy until the service's update.
 import { AppError } from '#shared/errors.ts'
-import { listMounts } from '#shared/services/serviceSettings.ts'
 import { isImageConstraint } from '#shared/swarm/imageConstraint.ts'
 import { withPath } from '#shared/util/json.ts'
 import { retryRequest } from '#core/actions/retryRequest.ts'
@@ -10,19 +9,20 @@ import { waitUntil } from '#core/jobs/waitUntil.ts'
 import { rawSpec, type RawSpec } from '#core/state/read/rawService.ts'
 import { listTaskContainers, type PlannedProjectService, type TaskContainer } from '../../preflight/index.ts'
 import { summarizeSpec, updateServiceSpec } from '../../services/index.ts'
-import { constraintsOf, withConstraints } from '../../storage/index.ts'
+import { withConstraints } from '../../storage/index.ts'
 import { runsOnce } from '../model/readStartOrder.ts'
 import { copyContainerFiles, type FileOrigins } from './copyContainerFiles.ts'
 import type { DeployRun } from './deploySteps.ts'
 import type { StepsPhase } from './runPhases.ts'
 import { HOLD_CONSTRAINT } from '#shared/model/swarm/stoppedService.ts'
+import { constraintsOf, mountsOf } from '#shared/services/dockerSpec.ts'
 
 const STOP_ALL = { Parallelism: 0, Order: 'stop-first', FailureAction: 'continue' }
 const STOP_TIMEOUT_MS = 10 * 60_000
 
 /** Adds the volumes that now have the service's files, and keeps the service on their node. */
 function withVolumes(spec: RawSpec, { after, copies = [] }: PlannedProjectService) {
-  const kept = listMounts(spec).filter(({ Target }) => !copies.some(({ mount }) => mount.Target === Target))
+  const kept = mountsOf(spec).filter(({ Target }) => !copies.some(({ mount }) => mount.Target === Target))
   const mounts = [...kept, ...copies.map(({ mount }) => mount)]
   const pins = summarizeSpec(after).constraints.filter((each) => !isImageConstraint(each))
   const pinned = withConstraints(spec, [

@@ -1,5 +1,5 @@
 // Updates the files of writable folders before the migrations, and reverts them if the release does not start.
-import { listMounts } from '#shared/services/serviceSettings.ts'
+import { mountsOf } from '#shared/services/dockerSpec.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import type { Step } from '#core/actions/steps.ts'
 import { bindHelper } from '../folders/folderHelper.ts'
@@ -26,7 +26,7 @@ export function createFolderPhase({
     order.changed.flatMap(({ name, spec }) =>
       !runsOnce(spec) &&
       requests.mayHaveChanged(name) &&
-      listMounts(spec).some(({ Source }) => Source === volume)
+      mountsOf(spec).some(({ Source }) => Source === volume)
         ? name
         : [],
     )

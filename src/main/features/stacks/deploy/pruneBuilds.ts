@@ -1,13 +1,13 @@
 // Removes the built images that a stack no longer needs from the nodes.
 import { buildRepositoryOf, localImageName, parseBuiltImage } from '#shared/apps/localImages.ts'
 import type { StepTools } from '#core/actions/acceptedAction.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import { pruneLocalImages } from '../../images/index.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { readLiveSwarm } from '../model/readLiveSwarm.ts'
 import { listKeptImages } from '../sharedHistory/keptImages.ts'
 import type { StackActionTools } from '../plan/stackActionTools.ts'
 import { labelKeyOf } from '#shared/swarm/constraintMatch.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { summarizeSpec } from '../../services/index.ts'
 
 /** An image that cannot be removed now is removed after a later deploy. */

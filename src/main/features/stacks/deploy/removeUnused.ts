@@ -1,6 +1,6 @@
 // Removes the generated configs, secrets and folder copies that no kept revision and no service needs.
 import { AppError } from '#shared/errors.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { mountsOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
 import { errorMessage } from '#shared/util/errorMessage.ts'
 import { getPath, recordOf } from '#shared/util/json.ts'
@@ -22,7 +22,6 @@ import { selectKeptRevisions } from '../revisions/keptRevisions.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import type { StackActionTools } from '../plan/stackActionTools.ts'
 import { findUnusedObjects } from '../plan/generatedObjects.ts'
-import { listMounts } from '#shared/services/serviceSettings.ts'
 
 /** Returns lines for the deploy's log. */
 export async function removeUnused(
@@ -86,7 +85,7 @@ export async function removeUnused(
     for (const name of [
       ...listFolderVersions(spec).map(({ folder, digest }) => toSnapshot(stack, folder, digest).name),
       ...Object.values(usedObjects(spec)).flat(),
-      ...listMounts(spec).map(({ Source }) => Source ?? ''),
+      ...mountsOf(spec).map(({ Source }) => Source ?? ''),
     ])
       needed.add(name)
 
@@ -130,7 +129,7 @@ async function readMountHistory(
     document.source.files.some(({ text }) => text.includes(digest)),
   )
   const mounts = (await Promise.all(users.map(load))).flatMap(({ services }) =>
-    services.flatMap(({ spec }) => listMounts(spec)),
+    services.flatMap(({ spec }) => mountsOf(spec)),
   )
   const first = history.findLastIndex(({ document }) =>
     document.plan?.items.some(({ name, verb }) => name === volume && verb === 'create'),

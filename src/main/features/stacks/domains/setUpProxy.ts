@@ -35,6 +35,7 @@ import { createService } from '../../services/index.ts'
 import { inspectNodes } from '../model/inspectNodes.ts'
 import { pickReachableAddress } from '#shared/network/reachableAddress.ts'
 import { isVersionBelow } from '#shared/util/compareVersions.ts'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 import { planDnsChallenge, type ProxyPlan } from './planDnsChallenge.ts'
 import {
   removeUnusedFiles,
@@ -248,7 +249,6 @@ export const proxyNetworkStep = (tools: Pick<ActionTools, 'clusterState'>): Step
 })
 
 const isPlacement = (constraint: string): boolean => constraint.startsWith(hostnameConstraint(''))
-const constraintsOf = (spec: RawSpec) => spec.TaskTemplate.Placement?.Constraints ?? []
 const toArgs = ({ options, previous }: ProxyPlan, spec: RawSpec): string[] =>
   updateProxyArgs(spec.TaskTemplate.ContainerSpec?.Args ?? [], options, previous ?? options)
 

@@ -13,7 +13,6 @@ import type { SpecPair, StackFileResult } from '#core/actions/actionTools.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import type { ActionContext } from '#core/actions/defineAction.ts'
 import { YamlFile } from '#shared/yaml/yamlFile.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import {
   dropKey,
   hasKey,
@@ -49,6 +48,7 @@ import { addRevision, settleRevision } from '../deploy/recordDeploy.ts'
 import type { RevisionDocument, StoredRevision } from '../revisions/revisionTable.ts'
 import type { StackActionTools } from '../plan/stackActionTools.ts'
 import { describeUnavailableFiles } from '#shared/model/swarm/stack.ts'
+import { mountsOf, imageOf } from '#shared/services/dockerSpec.ts'
 import { withFileText } from '../files/withFileText.ts'
 import { listEditedFields, withEdits } from '../revisions/folderEdits.ts'
 
@@ -197,7 +197,7 @@ function getSharePasswordVariables(
   { now, after }: FileChange,
 ): Record<string, string> {
   return Object.fromEntries(
-    (spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap((mount) => {
+    mountsOf(spec).flatMap((mount) => {
       const volume = mount.Source ?? ''
       const variable = passwordVariable(stripStackPrefix(stack, volume) ?? volume)
       const countReferences = (text: string): number => text.split(`\${${variable}}`).length - 1

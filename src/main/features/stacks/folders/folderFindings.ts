@@ -2,8 +2,7 @@
 import { posix } from 'node:path'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import type { PlanFinding } from '#shared/model/swarm/stack.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
-import { listMounts } from '#shared/services/serviceSettings.ts'
+import { mountsOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import { listUpdatedFolders, type UpdatedFolder } from './updatedFolders.ts'
 import { toReplacedVolume } from './updateFolder.ts'
@@ -80,7 +79,7 @@ type Services = ReadonlyArray<{ readonly spec: ServiceSpec }>
 export const findLeftVolumes = (live: Services, desired: Services): PlanFinding[] =>
   listUpdatedFolders(live)
     .filter(({ volume }) =>
-      desired.some(({ spec }) => listMounts(spec).some(({ Source }) => Source === volume)),
+      desired.some(({ spec }) => mountsOf(spec).some(({ Source }) => Source === volume)),
     )
     .filter(({ volume }) => !listUpdatedFolders(desired).some((each) => each.volume === volume))
     .map((each) => ({

@@ -6,13 +6,12 @@ import { readProjectRecord } from '#shared/compose/projectRecord.ts'
 import { isDatabaseFile } from '#shared/databases/databaseFiles.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import type { FileChoices, PlanFinding } from '#shared/model/swarm/stack.ts'
-import { listMounts } from '#shared/services/serviceSettings.ts'
 import { volumeKind } from '#shared/storage/shareOptions.ts'
 import { errorMessage } from '#shared/util/errorMessage.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
+import { mountsOf, imageOf } from '#shared/services/dockerSpec.ts'
 import type { VolumesByNode } from '#core/actions/actionTools.ts'
 import { formatList } from '#core/actions/previewText.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import type { Manifest } from '#core/compose/folderManifest.ts'
 import { hasFolderContent, isAtOrBelow } from '#core/compose/mountedFiles.ts'
 import { findEligibleNodes } from '../../services/index.ts'
@@ -251,7 +250,7 @@ function listAppliedDigests(
   // A saved edit has no plan, and writes no files.
   const recent = listSinceLastSuccess(history.filter(({ document }) => document.plan !== null))
   const success = recent.find(({ revision }) => revision.outcome === 'converged')
-  const users = live.filter(({ spec }) => listMounts(spec).some(({ Source }) => Source === volume))
+  const users = live.filter(({ spec }) => mountsOf(spec).some(({ Source }) => Source === volume))
   const running = users.flatMap(({ spec }) =>
     listFolderVersions(spec).flatMap((each) => (each.folder === folder ? each.digest : [])),
   )

@@ -6,9 +6,7 @@ import type { ProjectFolder } from './readProjectFolders.ts'
 import { readProjectRecord } from '#shared/compose/projectRecord.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import type { PlanFinding, PlanItem, StackSource } from '#shared/model/swarm/stack.ts'
-import { listMounts } from '#shared/services/serviceSettings.ts'
 import type { ProposedService } from '#core/actions/proposal.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import { withModes } from '#core/compose/folderManifest.ts'
 import { cleanPath } from '#core/compose/load/paths.ts'
 import { inFolder, hasFolderContent, pathInFolder } from '#core/compose/mountedFiles.ts'
@@ -27,6 +25,7 @@ import {
   folderLabel,
   listFolderVersions,
 } from '#shared/compose/folderVolumes.ts'
+import { mountsOf, imageOf } from '#shared/services/dockerSpec.ts'
 import type { FillVolumeOptions } from '../../storage/index.ts'
 import { findEligibleNodes, replicaCount } from '../../services/index.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
@@ -88,13 +87,13 @@ export function listNodesToFill(
   live: ReadonlyArray<Pick<DesiredService, 'spec'>>,
   nodes: readonly SwarmNode[],
 ): string[] {
-  const mounted = new Set(live.flatMap(({ spec }) => listMounts(spec).map(({ Source }) => Source)))
+  const mounted = new Set(live.flatMap(({ spec }) => mountsOf(spec).map(({ Source }) => Source)))
   const digests = new Set(live.flatMap(({ spec }) => listFolderVersions(spec).map(({ digest }) => digest)))
   return services
     .filter(
       ({ spec }) =>
         listFolderVersions(spec).some(({ digest }) => !digests.has(digest)) ||
-        listMounts(spec).some(
+        mountsOf(spec).some(
           ({ Source, VolumeOptions }) =>
             VolumeOptions?.Labels?.[folderLabel] && (runsOnce(spec) || !mounted.has(Source)),
         ),
@@ -211,9 +210,7 @@ function findEarlierCopy(
   const copies = (nodeVolumes.get(id) ?? []).flatMap(({ name, folderDigest }) =>
     folderDigest && name !== item.name && toPrefix(name) === toPrefix(item.name) ? name : [],
   )
-  const used = mounts.flatMap(({ service }) =>
-    listMounts(service.live?.spec ?? {}).map(({ Source }) => Source),
-  )
+  const used = mounts.flatMap(({ service }) => mountsOf(service.live?.spec ?? {}).map(({ Source }) => Source))
   return copies.find((name) => used.includes(name)) ?? copies[0]
 }
 
@@ -401,7 +398,7 @@ function checkSubpaths({ key, name, spec }: DesiredService, source: Source, node
   const tooOld = findEligibleNodes(name, spec, nodes).find(
     ({ engineVersion }) => Number.parseInt(engineVersion, 10) < MIN_SUBPATH_ENGINE,
   )
-  return listMounts(spec).flatMap(({ Source = null, Target, VolumeOptions }): PlanFinding | [] => {
+  return mountsOf(spec).flatMap(({ Source = null, Target, VolumeOptions }): PlanFinding | [] => {
     const subfolder = readProjectRecord(source)?.sources[key]?.[cleanPath(Target ?? '')]
     const path = subfolder ?? VolumeOptions?.Labels?.[folderLabel]
     if (!VolumeOptions?.Subpath || path === undefined || tooOld === undefined) return []
@@ -429,7 +426,7 @@ const formatHostnames = (nodes: readonly SwarmNode[]): string =>
 /** Finds the mount in which this volume replaces a bind-mounted folder, or returns null. */
 function findFolderMount(service: DesiredService, volume: string) {
   const container = service.spec.TaskTemplate?.ContainerSpec
-  const own = listMounts(service.spec).filter((each) => each.Source === volume)
+  const own = mountsOf(service.spec).filter((each) => each.Source === volume)
   const mount = own.find((each) => !each.VolumeOptions?.Subpath) ?? own[0]
   const labels = { ...mount?.VolumeOptions?.Labels }
   const folder = labels[folderLabel]

@@ -3,8 +3,7 @@ import { posix } from 'node:path'
 import { folderLabel } from '#shared/compose/folderVolumes.ts'
 import { readProjectRecord } from '#shared/compose/projectRecord.ts'
 import type { StackSource } from '#shared/model/swarm/stack.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
-import { listMounts } from '#shared/services/serviceSettings.ts'
+import { mountsOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { digestFiles, findCopyDigest } from '#core/compose/adaptToSwarm/generatedNames.ts'
 import type { ComposeFile } from '#core/compose/composeFile.ts'
 import { digestMount, withModes } from '#core/compose/folderManifest.ts'
@@ -43,7 +42,7 @@ export async function readProjectFolders(
   origin: ProjectOrigin,
   signal: AbortSignal,
 ): Promise<Map<string, ProjectFolder>> {
-  const mounts = services.flatMap(({ spec }) => listMounts(spec))
+  const mounts = services.flatMap(({ spec }) => mountsOf(spec))
   const names = [
     ...mounts.flatMap(({ VolumeOptions }) => VolumeOptions?.Labels?.[folderLabel] ?? []),
     ...listUpdatedFolders(services).map(({ folder }) => folder),

@@ -1,7 +1,6 @@
 // Finds the volumes in which a stack's services expect a version of a folder's tracked files.
 import { listFolderVersions } from '#shared/compose/folderVolumes.ts'
-import type { MountSpec, ServiceSpec } from '#shared/services/dockerSpec.ts'
-import { listMounts } from '#shared/services/serviceSettings.ts'
+import { mountsOf, type MountSpec, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { cleanPath, isInFolder } from '#shared/storage/hostPaths.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 
@@ -22,7 +21,7 @@ export function listUpdatedFolders<Service extends { readonly spec: ServiceSpec 
 ): Array<UpdatedFolder<Service>> {
   const uses = services.flatMap((service) =>
     listFolderVersions(service.spec).flatMap(({ target, ...version }) => {
-      const mounts = listMounts(service.spec).map((each) => ({
+      const mounts = mountsOf(service.spec).map((each) => ({
         ...each,
         Target: cleanPath(each.Target ?? ''),
       }))
@@ -40,7 +39,7 @@ export function listUpdatedFolders<Service extends { readonly spec: ServiceSpec 
       mount,
       users: all.map(({ service }) => service),
       subpaths: services
-        .flatMap(({ spec }) => listMounts(spec))
+        .flatMap(({ spec }) => mountsOf(spec))
         .flatMap(({ Source, VolumeOptions }) => (Source === volume && VolumeOptions?.Subpath) || []),
       isHidden: (path: string) => all.every(({ isHidden }) => isHidden(path)),
     })),

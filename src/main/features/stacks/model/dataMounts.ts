@@ -9,7 +9,7 @@ import {
 import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { recordOf, type Json } from '#shared/util/json.ts'
 import { toMountFacts } from '#core/state/records/mountsRecord.ts'
-import { mountsOf } from '../../services/index.ts'
+import { readCleanMounts } from '../../services/index.ts'
 import type { NodeInspection } from './inspectNodes.ts'
 
 type NodeData = Pick<NodeInspection, 'volumes' | 'hostPaths'>
@@ -23,7 +23,7 @@ export interface DataMount extends MountFacts {
 /** @param found without it, host paths and external volumes count as local */
 export function findLocalMounts(spec: Json, found: NodeData = { volumes: new Map() }): DataMount[] {
   const nodeIds = [...new Set([...found.volumes.keys(), ...(found.hostPaths?.keys() ?? [])])]
-  return mountsOf(spec).flatMap((each) => {
+  return readCleanMounts(spec).flatMap((each) => {
     const facts = toMountFacts(each)
     if (classifyMount(facts, recordOf(spec['Labels'])) !== 'local') return []
     const mount = { ...facts, location: hostPathOf(facts) ?? facts.source, isWritten: !each.ReadOnly }

@@ -2,7 +2,7 @@
 import { maskOptions } from '#shared/storage/volumeOptions.ts'
 import { passwordFingerprint } from '../../storage/index.ts'
 import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
-import type { MountSpec, ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { mountsOf, type MountSpec, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 
 type Options = Readonly<Record<string, string>>
 
@@ -31,7 +31,7 @@ interface NamedSpec {
 export function findDesiredVolumes(services: readonly NamedSpec[]): DesiredVolume[] {
   const volumes = new Map<string, DesiredVolume>()
   for (const { name: service, spec } of services) {
-    for (const mount of spec.TaskTemplate?.ContainerSpec?.Mounts ?? []) {
+    for (const mount of mountsOf(spec)) {
       const name = mount.Source ?? ''
       if (mount.Type !== 'volume' || name === '') continue
       const existing = volumes.get(name)

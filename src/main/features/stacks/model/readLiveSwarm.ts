@@ -1,6 +1,5 @@
 // Reads the current services, networks, secrets and configs directly from Docker.
 import { z } from 'zod'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import type { Json } from '#core/compose/buildDeployRequests.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import { readUnlistedNetworks } from '#core/state/read/unlistedNetworks.ts'
@@ -16,7 +15,7 @@ import { IDS_PER_REQUEST } from '#core/state/read/tasksByService.ts'
 import { versionOf } from '#shared/swarm/secretAndConfigVersions.ts'
 import { ONE_OFF_LABEL } from '#shared/model/swarm/service.ts'
 import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
-import type { PortSpec, ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { constraintsOf, imageOf, type PortSpec, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 
 export interface LiveService {
   readonly id: string
@@ -154,7 +153,7 @@ export function parseLiveService(raw: unknown): LiveService {
   const { ID: id, Version, Spec } = record
   const { Name: name, Labels: labels } = Spec
   const spec: ServiceSpec = Spec
-  const [own, pin] = splitUpdatePin(spec.TaskTemplate?.Placement?.Constraints ?? [])
+  const [own, pin] = splitUpdatePin(constraintsOf(spec))
   return {
     id,
     version: Version.Index,

@@ -1,5 +1,5 @@
 // Decides whether a deploy replaces a service's registry credentials with the credentials saved in Swarmdeck.
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { parseImage } from '#core/docker/imageReference.ts'
 import { getRegistryAuthSource, type RegistryAuthSource } from '../../registries/index.ts'
 import type { ResolvedImage } from '#core/images/resolveImage.ts'

@@ -40,7 +40,7 @@ export interface StorageGroup {
 }
 
 /** A node that has lost a built image still has the service's data. */
-export const constraintsOf = (spec: Json | undefined): string[] =>
+export const listStorageConstraints = (spec: Json | undefined): string[] =>
   spec === undefined
     ? []
     : ownConstraints(summarizeSpec(spec).constraints).filter((each) => !isImageConstraint(each))
@@ -62,7 +62,7 @@ export function findStorageGroups(
     .filter(({ spec }) => !isGlobal(spec))
     .map((service) => {
       const { spec, before } = service
-      const constraints = constraintsOf(spec)
+      const constraints = listStorageConstraints(spec)
       const mounts = findLocalMounts(spec, found)
       const old = findLocalMounts(before ?? {}, found)
       const hadData = found !== undefined && old.some(({ isWritten }) => isWritten)
@@ -70,7 +70,7 @@ export function findStorageGroups(
         (each) =>
           !old.some(({ source, isWritten }) => source === each.source && isWritten === each.isWritten),
       )
-      const kept = findPinnedNodes(constraintsOf(before), state).filter((node) =>
+      const kept = findPinnedNodes(listStorageConstraints(before), state).filter((node) =>
         meetsConstraints(node, constraints),
       )
       const canPin = !isPinned(constraints, state.nodes) && (replicaCount(spec) ?? 1) <= maxTasksPerNode(spec)
@@ -89,7 +89,7 @@ export function findStorageGroups(
     const keptOn = toIds(services.flatMap(({ kept }) => kept))
     const usedOn = [
       ...writers.map(({ nodeId }) => nodeId),
-      ...toIds(group.flatMap(({ spec }) => findPinnedNodes(constraintsOf(spec), state))),
+      ...toIds(group.flatMap(({ spec }) => findPinnedNodes(listStorageConstraints(spec), state))),
     ]
     const needsOneNode = group.some(({ spec, mounts: own, folders = [] }) =>
       own.some(
@@ -98,7 +98,9 @@ export function findStorageGroups(
       ),
     )
     if (data.length === 0 || (!needsOneNode && keptOn.length + usedOn.length === 0)) return []
-    const lastOn = toIds(services.flatMap(({ removed }) => findPinnedNodes(constraintsOf(removed), state)))
+    const lastOn = toIds(
+      services.flatMap(({ removed }) => findPinnedNodes(listStorageConstraints(removed), state)),
+    )
     return { services, data, inputs: mounts.filter((each) => !data.includes(each)), keptOn, usedOn, lastOn }
   })
 }

@@ -2,7 +2,7 @@
 // it replaces. Unrelated applications share keys such as `data`, so a matching key alone is not evidence.
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import type { PlanFinding } from '#shared/model/swarm/stack.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { stripStackPrefix } from '#core/compose/export/stackFileKeys.ts'
 import { parseImage } from '#core/docker/imageReference.ts'
 import { findDesiredVolumes, type DesiredVolume } from '../model/desiredVolumes.ts'

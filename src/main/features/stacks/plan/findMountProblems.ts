@@ -2,7 +2,7 @@
 import { withPath } from '#shared/util/json.ts'
 import type { PlanFinding } from '#shared/model/swarm/stack.ts'
 import { escapePassword, hasUnescapedPasswordComma } from '#shared/storage/volumeOptions.ts'
-import type { MountSpec } from '#shared/services/dockerSpec.ts'
+import { mountsOf, type MountSpec } from '#shared/services/dockerSpec.ts'
 import type { StackRequests } from '#core/compose/buildDeployRequests.ts'
 
 const MOUNTS = ['TaskTemplate', 'ContainerSpec', 'Mounts']
@@ -48,7 +48,7 @@ export function checkSharePasswords(
     return withPath(mount, [...OPTIONS, 'o'], escaped)
   }
   const services = requests.services.map((service) => {
-    const mounts = service.spec.TaskTemplate?.ContainerSpec?.Mounts ?? []
+    const mounts = mountsOf(service.spec)
     const checked = mounts.map(checkMount)
     const isSame = checked.every((mount, index) => mount === mounts[index])
     return isSame ? service : { ...service, spec: withPath(service.spec, MOUNTS, checked) }

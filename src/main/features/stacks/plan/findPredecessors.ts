@@ -1,11 +1,10 @@
 // After a stack was removed, only its last successful revision shows how its services used the remaining volumes.
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { imageOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { textOf } from '#shared/util/json.ts'
 import type { StackRequests } from '#core/compose/buildDeployRequests.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import { dotEnvOf } from '#core/compose/load/loadFiles.ts'
 import { parseImage } from '#core/docker/imageReference.ts'
-import { canonicalizeSpec, findDrift, mountsOf, serviceFields } from '../../services/index.ts'
+import { canonicalizeSpec, findDrift, readCleanMounts, serviceFields } from '../../services/index.ts'
 import { matchesFingerprint } from '../model/secretFingerprints.ts'
 import { loadServices } from '../storageNode/pinStack.ts'
 import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
@@ -19,7 +18,7 @@ export function findPredecessors(
   const index = history.findIndex(({ revision }) => revision.outcome === 'converged')
   const [last, files] = [history[index], previousSources[index]]
   const isLive = (name: string): boolean => live.services.some((each) => each.name === name)
-  const added = services.filter(({ name, spec }) => !isLive(name) && mountsOf(spec).length > 0)
+  const added = services.filter(({ name, spec }) => !isLive(name) && readCleanMounts(spec).length > 0)
   if (!last || !files || added.length === 0 || Object.keys(last.document.digests).every(isLive))
     return new Map<string, never>()
   // The history in the swarm no longer has the values that the files require. They are compared by their digests.

@@ -7,7 +7,7 @@ import { replicaCount } from '../../services/index.ts'
 import { listPins, withoutPins } from '../files/translateProject.ts'
 import type { Planning } from './planningPhases.ts'
 import { toStackRequests } from '../revisions/compareRevisions.ts'
-import { constraintsOf } from '../model/storageGroups.ts'
+import { listStorageConstraints } from '../model/storageGroups.ts'
 
 /**
  * The data node's ID replaces a pin that the plan added, and is added to a pin that the files have.
@@ -21,7 +21,7 @@ export function pinToNodeIds(
   const added = listPins(pinned.source)
   const changes = toStackRequests(file, stack).services.flatMap(({ key, name, spec }) => {
     const service = [...state.services.values()].find((each) => each.name === name)
-    const own = constraintsOf(spec).findLast(namesNode)
+    const own = listStorageConstraints(spec).findLast(namesNode)
     const pin = own ?? added.get(key)
     const node =
       service && pin && (!own || replicaCount(spec) === 1) && resolveAmbiguousPin(service, state, pin)

@@ -16,7 +16,7 @@ import type { ClusterState } from '#core/state/clusterState.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 import { isSystemPath } from '#shared/storage/classifyMount.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { imageOf, mountsOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { findEligibleNodes, type LocalBuilds, summarizeSpec } from '../../services/index.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import type { ComposeFile } from '#core/compose/composeFile.ts'
@@ -92,7 +92,7 @@ export function findNameConflicts(services: readonly DesiredService[], stack: st
 /** Pipelines can rely on this code for every bind mount. The window shows only the problems with a path. */
 export function findBindMounts({ services, plan }: PendingPlan): PlanFinding[] {
   const paths = services
-    .flatMap(({ spec }) => spec.TaskTemplate?.ContainerSpec?.Mounts ?? [])
+    .flatMap(({ spec }) => mountsOf(spec))
     .filter((mount) => mount.Type === 'bind')
     .map((mount) => mount.Source ?? '')
     .filter((path) => !isSystemPath(path))
@@ -314,7 +314,7 @@ export function findCronjobLabels(
   const [first] = jobs
   if (first === undefined) return []
   const added = desired.map(({ spec }) => ({
-    image: spec.TaskTemplate?.ContainerSpec?.Image ?? '',
+    image: imageOf(spec),
     desired: 1,
   }))
   if (findSchedulers([...services.values(), ...added]).length > 0) return []

@@ -1,8 +1,8 @@
 // Plans all work on a project's mounted folders: the first fill of their volumes, and their later updates.
 import type { PlanItem } from '#shared/model/swarm/stack.ts'
-import { listMounts } from '#shared/services/serviceSettings.ts'
 import { isAtOrBelow } from '#core/compose/mountedFiles.ts'
 import { withPath } from '#shared/util/json.ts'
+import { mountsOf } from '#shared/services/dockerSpec.ts'
 import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
 import type { ObservedSwarm } from './observeSwarm.ts'
 import type { ComparedService } from './planServices.ts'
@@ -32,7 +32,7 @@ export async function planFolders<Service extends ComparedService>(
   const notes = new Map(planned.flatMap(({ volume, note }) => (note ? [[volume, note]] : [])))
   const migrations = findMigrations(services.map(({ spec }) => spec))
   const isOutdated = ({ spec }: Service) =>
-    listMounts(spec).some(({ Source, VolumeOptions }) =>
+    mountsOf(spec).some(({ Source, VolumeOptions }) =>
       planned.some(
         ({ volume, changed }) =>
           volume === Source && changed?.some((path) => isAtOrBelow(path, VolumeOptions?.Subpath || '.')),

@@ -3,7 +3,7 @@
 import { readProjectRecord } from '#shared/compose/projectRecord.ts'
 import { BEFORE_LABEL } from '#shared/model/swarm/service.ts'
 import type { PlanFinding } from '#shared/model/swarm/stack.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { mountsOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { isSystemPath } from '#shared/storage/classifyMount.ts'
 import { isInFolder } from '#shared/storage/hostPaths.ts'
 import { STACK_IMAGE_LABEL } from '#shared/util/dockerLabels.ts'
@@ -161,7 +161,7 @@ function mountsProject(
   spec: ServiceSpec,
   { source, listings = {} }: Pick<PlanOptions, 'source' | 'listings'>,
 ): boolean {
-  const paths = (spec.TaskTemplate?.ContainerSpec?.Mounts ?? []).flatMap(({ Type, Source }) =>
+  const paths = mountsOf(spec).flatMap(({ Type, Source }) =>
     Type === 'bind' && Source && !isSystemPath(Source) ? Source : [],
   )
   if (paths.length === 0 || source.origin === undefined || readProjectRecord(source)?.local !== true)

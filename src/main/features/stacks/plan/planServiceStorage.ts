@@ -8,7 +8,7 @@ import { readService } from '#core/state/read/rawService.ts'
 import { draftToSpec, loadSpecNames } from '../../services/index.ts'
 import { lookUpImages } from '../model/lookUpImages.ts'
 import { chooseStorageNodes, type StorageDeps } from '../storageNode/chooseStorageNodes.ts'
-import { constraintsOf } from '../model/storageGroups.ts'
+import { listStorageConstraints } from '../model/storageGroups.ts'
 import type { PlanContext } from './planningPhases.ts'
 
 export async function planServiceStorage(
@@ -22,7 +22,7 @@ export async function planServiceStorage(
       : (await readService(engine, form.service, signal)).Spec
   const before = 'draft' in form ? undefined : base
   // Unlike a pasted file, the form loses a pin only if the user removes it.
-  if (isPinned(constraintsOf(before), state.nodes)) return null
+  if (isPinned(listStorageConstraints(before), state.nodes)) return null
   const changes: readonly ServiceChange[] = 'draft' in form ? (form.draft.settings ?? []) : form.changes
   const names = await loadSpecNames(engine, changes, signal)
   const spec = changes.reduce((each: Json, change) => withSetting(each, change, names), base)

@@ -2,7 +2,7 @@
 import { parseBuiltImage } from '#shared/apps/localImages.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { orNull } from '#core/docker/notFound.ts'
 import { detectShell, readImageConfig } from '../../images/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'

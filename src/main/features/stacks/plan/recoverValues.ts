@@ -1,7 +1,6 @@
 // A record lacks its values if an older release deleted them, or if the stack was removed. Another revision often
 // has the same values, which the record's hashes can confirm.
 import type { StackSource } from '#shared/model/swarm/stack.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import { dotEnvOf } from '#core/compose/load/loadFiles.ts'
 import { followsCompose, readProjectRecord } from '#shared/compose/projectRecord.ts'
 import { isLiteralEnvFile } from '#shared/compose/parseEnvStatement.ts'
@@ -12,6 +11,7 @@ import { toStackRequests } from '../revisions/compareRevisions.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { splitEnvFile } from '../revisions/stripSecretsFromFiles.ts'
 import { parseBuiltImage } from '#shared/apps/localImages.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { withBuildConstraint } from '../build/locateImages.ts'
 
 /** A deploy completes these fields from the registry, so the files cannot reproduce their hashes. */

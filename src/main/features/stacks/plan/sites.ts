@@ -3,9 +3,8 @@ import { overlapChoiceId, portCheckChoiceId, type ProjectRecord } from '#shared/
 import { databaseStorage } from '#shared/databases/databaseStorage.ts'
 import { readBeforeCommands } from '#shared/compose/beforeCommands.ts'
 import { isDataStoreImage, isDatabasePort } from '#shared/databases/databasePorts.ts'
-import type { ServiceSpec } from '#shared/services/dockerSpec.ts'
+import { mountsOf, imageOf, type ServiceSpec } from '#shared/services/dockerSpec.ts'
 import { findStartFirstObstacles } from '#shared/swarm/placement.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import type { ImageConfig } from '../../images/index.ts'
 import { replicaCount, toPlaceable } from '../../services/index.ts'
@@ -86,9 +85,8 @@ export const mayOverlap = (service: ProjectService, facts: UpdateFacts): boolean
 
 /** True if the service writes to a mount, unless the user lets its tasks overlap. */
 export const needsMountsAlone = (service: ProjectService, facts: UpdateFacts): boolean =>
-  (service.spec.TaskTemplate?.ContainerSpec?.Mounts ?? []).some(
-    ({ Type, ReadOnly }) => Type !== 'tmpfs' && !ReadOnly,
-  ) && !(facts.record?.choices[overlapChoiceId(service.key)]?.way === 'on' && mayOverlap(service, facts))
+  mountsOf(service.spec).some(({ Type, ReadOnly }) => Type !== 'tmpfs' && !ReadOnly) &&
+  !(facts.record?.choices[overlapChoiceId(service.key)]?.way === 'on' && mayOverlap(service, facts))
 
 export function findPlacementObstacle({ name, spec, live }: ProjectService, { state }: UpdateFacts) {
   const { Networks, Resources, Placement } = spec.TaskTemplate ?? {}

@@ -1,6 +1,7 @@
 // Finds the objects to remove with a stack. Also finds which of them are still used by services outside
 // the stack.
 import { ONE_OFF_LABEL } from '#shared/model/swarm/service.ts'
+import { mountsOf } from '#shared/services/dockerSpec.ts'
 import type { LiveNetwork, LiveObject, LiveService, LiveSwarm } from '../model/readLiveSwarm.ts'
 
 export interface ObjectInUse {
@@ -66,7 +67,7 @@ function usedIds(spec: LiveService['spec']): string[] {
 }
 
 const mountedVolumes = (spec: LiveService['spec']): string[] =>
-  (spec.TaskTemplate?.ContainerSpec?.Mounts ?? []).flatMap((mount) => {
+  mountsOf(spec).flatMap((mount) => {
     const source = mount.Source ?? ''
     return mount.Type === 'volume' && source !== '' ? [source] : []
   })

@@ -2,7 +2,7 @@
 import { isPinnedImage } from '#shared/apps/localImages.ts'
 import type { PlanFinding } from '#shared/model/swarm/stack.ts'
 import { withPath } from '#shared/util/json.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import type { StackRequests } from '#core/compose/buildDeployRequests.ts'
 import type { ImageUse } from '#core/store/imageUsageStore.ts'
 import { digestsOf, serviceFields, type FieldDigests } from '../../services/index.ts'

@@ -1,10 +1,10 @@
 // Works out what each service's step in a deploy waits for: its dependencies, and the owners of its new ports.
 import { findCycle } from '#shared/compose/startOrder.ts'
+import { mountsOf } from '#shared/services/dockerSpec.ts'
 import type { Gate, Step } from '#core/actions/steps.ts'
 import { findReplacedServers } from '../../preflight/index.ts'
 import { findPortOwners, groupInPortOrder } from './movePublishedPort.ts'
 import type { ServiceChanges, DesiredService } from '../model/desiredObjects.ts'
-import { listMounts } from '#shared/services/serviceSettings.ts'
 import { findMigrations, readStartOrder, runsOnce, toGates } from '../model/readStartOrder.ts'
 
 export function orderSteps({ services, folderUpdates = [], ...pending }: ServiceChanges) {
@@ -54,7 +54,7 @@ export function orderSteps({ services, folderUpdates = [], ...pending }: Service
   )
   const updated = new Set(folderUpdates.flatMap(({ volume, isFilled }) => (isFilled ? [] : volume)))
   for (const { name, spec } of changed)
-    if (!runsOnce(spec) && listMounts(spec).some(({ Source }) => updated.has(Source ?? '')))
+    if (!runsOnce(spec) && mountsOf(spec).some(({ Source }) => updated.has(Source ?? '')))
       for (const id of migrations) addGate(name, { id, label: `${id} to complete` })
   // An owner keeps its port until the successor may start, so that a failed gate does not leave the port unused.
   for (const [successor, owners] of portOwners)

@@ -6,14 +6,14 @@ import { isHostPath } from '#shared/storage/hostPaths.ts'
 import { meetsConstraints } from '#shared/swarm/constraintMatch.ts'
 import { isPinned } from '#shared/swarm/dataPin.ts'
 import { hasRoom, hostPortsOf, loadsOf } from '#shared/swarm/placement.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import { formatList } from '#core/actions/previewText.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
 import { constraintFor, replicaCount, summarizeSpec, toPlaceable } from '../../services/index.ts'
 import type { NodeInspection, NodeQuery } from '../model/inspectNodes.ts'
 import { findLocalMounts } from '../model/dataMounts.ts'
 import { rankNodes, type NodeFacts, type RankedNode } from './rankNodes.ts'
 import {
-  constraintsOf,
+  listStorageConstraints,
   findStorageGroups,
   type PlannedService,
   type StorageGroup,
@@ -131,7 +131,7 @@ async function readFacts(services: readonly PlannedService[], { state, inspect, 
 
 /** A running service's pin keeps its spelling, so that the plan shows no change. */
 const toPin = ({ before }: PlannedService, node: SwarmNode, { nodes }: StorageState): string =>
-  constraintsOf(before).find((each) => isPinned([each], nodes) && meetsConstraints(node, [each])) ??
+  listStorageConstraints(before).find((each) => isPinned([each], nodes) && meetsConstraints(node, [each])) ??
   constraintFor(node, nodes)
 
 const listNodes = (nodes: readonly RankedNode[]): string => formatList(nodes.map(({ node }) => node.hostname))

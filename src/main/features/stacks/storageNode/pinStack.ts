@@ -13,7 +13,7 @@ import { isPinned, namesNode, ownConstraints } from '#shared/swarm/dataPin.ts'
 import type { Json } from '#shared/util/json.ts'
 import { replicaCount, summarizeSpec } from '../../services/index.ts'
 import { listPins, withoutPins } from '../files/translateProject.ts'
-import { constraintsOf, findStorageGroups, type StorageState } from '../model/storageGroups.ts'
+import { listStorageConstraints, findStorageGroups, type StorageState } from '../model/storageGroups.ts'
 
 interface PinRequest {
   readonly stack: string
@@ -93,9 +93,9 @@ export function keepPins(
 ): { source: StackSource; findings: PlanFinding[] } {
   const kept = toStackRequests(file, stack).services.flatMap(({ key, name, spec }) => {
     const before = live.services.find((each) => each.name === name)?.spec
-    const pin = constraintsOf(before).find((each) => isPinned([each], state.nodes))
+    const pin = listStorageConstraints(before).find((each) => isPinned([each], state.nodes))
     if (before === undefined || pin === undefined || replicaCount(spec) !== 1) return []
-    const constraints = constraintsOf(spec)
+    const constraints = listStorageConstraints(spec)
     const data = essentialLocalData(summarizeSpec(spec))
     const isKept =
       !isPinned(constraints, state.nodes) &&

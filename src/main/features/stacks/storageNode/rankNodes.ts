@@ -10,9 +10,9 @@ import {
 } from '#shared/swarm/placement.ts'
 import { byName } from '#shared/text/naturalSort.ts'
 import { withPath } from '#shared/util/json.ts'
-import { imageOf } from '#core/compose/convert/updateSpec.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 import type { ResolvedImage } from '#core/images/resolveImage.ts'
-import { mountsOf, replicaCount, toPlaceable } from '../../services/index.ts'
+import { readCleanMounts, replicaCount, toPlaceable } from '../../services/index.ts'
 import type { NodeInspection } from '../model/inspectNodes.ts'
 import { findCopy, type Copy } from '../model/dataMounts.ts'
 import type { PlannedService, StorageGroup } from '../model/storageGroups.ts'
@@ -55,7 +55,7 @@ export function rankNodes(group: StorageGroup, facts: NodeFacts): RankedNode[] {
     .map(({ spec }) => imageOf(spec))
     .filter((image) => images.get(image)?.warning !== null)
   const usesSocket = services.some(({ spec }) =>
-    mountsOf(spec).some(({ Source }) => Source.endsWith('/docker.sock')),
+    readCleanMounts(spec).some(({ Source }) => Source.endsWith('/docker.sock')),
   )
   const ranked = facts.nodes.map((node) => {
     const { id } = node

@@ -16,7 +16,7 @@ import { updateServiceSpec } from '../../services/index.ts'
 import { readServiceMounts } from '../mounts/serviceMounts.ts'
 import type { VolumeSpec } from '../volumes/volumeApi.ts'
 import { nodeReference } from '#shared/swarm/nodeIdentity.ts'
-import type { MountSpec } from '#shared/services/dockerSpec.ts'
+import { mountsOf, type MountSpec } from '#shared/services/dockerSpec.ts'
 import { abortAfter } from '#shared/util/withTimeout.ts'
 
 export interface VolumeMove {
@@ -147,7 +147,7 @@ function hasPlainDriver({ VolumeOptions }: MountSpec): boolean {
 
 export function movedSpec(spec: RawSpec, { from, to, noCopy, constraints }: VolumeMove): RawSpec {
   const isPlain = to.driver === 'local' && Object.keys(to.options).length === 0
-  const moved = (spec.TaskTemplate.ContainerSpec?.Mounts ?? []).map((each) => {
+  const moved = mountsOf(spec).map((each) => {
     if (each.Type !== 'volume' || each.Source !== from) return each
     // Keep the mount unchanged if only the node changes.
     if (to.name === from && isPlain && hasPlainDriver(each)) return each
@@ -178,9 +178,7 @@ export function movedSpec(spec: RawSpec, { from, to, noCopy, constraints }: Volu
 }
 
 const mountsVolume = (spec: RawSpec, volume: string): boolean =>
-  (spec.TaskTemplate.ContainerSpec?.Mounts ?? []).some(
-    ({ Type, Source }) => Type === 'volume' && Source === volume,
-  )
+  mountsOf(spec).some(({ Type, Source }) => Type === 'volume' && Source === volume)
 
 async function switchVolume(
   engine: Engine,

@@ -1,10 +1,10 @@
 // Tests a migration's share on the nodes that do not have the old volume, but may run its services afterward.
 import { eligibleNodes } from '#shared/swarm/constraintMatch.ts'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
 import { formatList } from '#core/actions/previewText.ts'
 import type { Step } from '#core/actions/steps.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
-import { constraintsOf } from '../temporaryConstraints.ts'
 import type { MigrateAction, MigrationPlan } from './migrationPlan.ts'
 import { unpinnedSpec } from './unpinMigrated.ts'
 

@@ -1,8 +1,8 @@
 import { beforeEach, expect, it, vi } from 'vitest'
 import { migrateVolume as description } from '#shared/actions/storage.ts'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 import { MemorySwarm, volume } from '#testing/engine/memorySwarm.ts'
 import * as shareChecks from '../mounts/checkShareMount.ts'
-import { constraintsOf } from '../temporaryConstraints.ts'
 import { migrateVolume } from './migrateVolume.ts'
 
 const PIN = 'node.hostname==node1'

@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { action, commandLine } from '#shared/actions/index.ts'
+import { mountsOf } from '#shared/services/dockerSpec.ts'
 import { rawSpec, type RawSpec } from '#core/state/read/rawService.ts'
 import { findMountOptions } from '../volumes/resolveVolumeOptions.ts'
-import { mountedSpec, mountsOf, unmountedSpec } from './mountVolume.ts'
+import { mountedSpec, unmountedSpec } from './mountVolume.ts'
 
 const nfs = { type: 'nfs', device: ':/srv', o: 'addr=10.0.0.5,rw' }
 const spec = (...mounts: object[]): RawSpec =>

@@ -1,8 +1,8 @@
 // Adds or removes one mount of an existing service, without changing the rest of its spec.
-import { z } from 'zod'
 import { AppError } from '#shared/errors.ts'
 import type { ActionOf } from '#shared/actions/index.ts'
 import { STACK_LABEL } from '#shared/util/dockerLabels.ts'
+import { mountsOf, type MountSpec } from '#shared/services/dockerSpec.ts'
 import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import type { ActionContext } from '#core/actions/defineAction.ts'
 import { labelMap, stackOf } from '#core/docker/fieldSchemas.ts'
@@ -14,19 +14,12 @@ import type { VolumeSpec } from '../volumes/volumeApi.ts'
 export type MountAction = ActionOf<'volume.mount'>
 export type UnmountAction = ActionOf<'volume.unmount'>
 
-const mount = z.looseObject({ Type: z.string().nullish(), Source: z.string().nullish(), Target: z.string() })
-const container = z.looseObject({ Mounts: z.array(mount).nullish() })
-export type RawMount = z.infer<typeof mount>
-
-export const mountsOf = (spec: RawSpec): readonly RawMount[] =>
-  container.parse(spec.TaskTemplate.ContainerSpec ?? {}).Mounts ?? []
-
 /** Docker treats `/data/` and `/data` as the same path. */
 const normalizeTarget = (target: string): string => target.replace(/(?<=.)[/\\]+$/, '')
-export const mountAt = (spec: RawSpec, target: string): RawMount | undefined =>
-  mountsOf(spec).find((each) => normalizeTarget(each.Target) === normalizeTarget(target))
+export const mountAt = (spec: RawSpec, target: string): MountSpec | undefined =>
+  mountsOf(spec).find((each) => normalizeTarget(each.Target ?? '') === normalizeTarget(target))
 
-export const withMounts = (spec: RawSpec, mounts: readonly RawMount[]): RawSpec => ({
+export const withMounts = (spec: RawSpec, mounts: readonly MountSpec[]): RawSpec => ({
   ...spec,
   TaskTemplate: {
     ...spec.TaskTemplate,
@@ -94,7 +87,7 @@ export function unmountedSpec(spec: RawSpec, target: string): RawSpec {
   return withMounts(
     spec,
     mountsOf(spec).filter(
-      (each) => each !== existing && normalizeTarget(each.Target) !== normalizeTarget(target),
+      (each) => each !== existing && normalizeTarget(each.Target ?? '') !== normalizeTarget(target),
     ),
   )
 }

@@ -1,9 +1,10 @@
 // Tests how a new process finishes a move of `db` from node1 to node2 that a crash interrupted.
 import { expect, it, vi } from 'vitest'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 import { volume } from '#testing/engine/memorySwarm.ts'
 import { sampleConnection } from '#testing/shared/samples.ts'
 import { MoveFixture } from '#testing/storage/moveFixture.ts'
-import { constraintsOf, withConstraints } from '../temporaryConstraints.ts'
+import { withConstraints } from '../temporaryConstraints.ts'
 import { createMoveFeature } from './moveFeature.ts'
 import { MOVE_LABEL, moveRecord, type MoveRecord } from './moveJournalEntry.ts'
 import { planMove } from './movePlan.ts'

@@ -18,7 +18,7 @@ import type { Host } from '#core/hosts/host.ts'
 import { inspectHostPaths } from '#core/hosts/inspectHostPaths.ts'
 import type { RawService } from '#core/state/read/rawService.ts'
 import { toMountFacts } from '#core/state/records/mountsRecord.ts'
-import { mountsOf } from '../../services/index.ts'
+import { readCleanMounts } from '../../services/index.ts'
 import { inspectVolume } from '../volumes/volumeApi.ts'
 import { compareLocations } from '../volumes/volumeLocation.ts'
 import type { PathUse, Side } from './moveJournalEntry.ts'
@@ -56,7 +56,7 @@ export async function planData(
   const volumes: string[] = []
   const staleVolumes: string[] = []
   const hostMounts: Array<{ facts: MountFacts; path: string; readOnly: boolean }> = []
-  for (const mount of mountsOf(Spec)) {
+  for (const mount of readCleanMounts(Spec)) {
     let facts = toMountFacts(mount)
     const mountClass = classifyMount(facts, labels)
     if (facts.type === 'volume' && mountClass === 'local') {

@@ -2,11 +2,11 @@ import { AppError } from '#shared/errors.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import { inspectImage } from '#core/docker/api/images.ts'
 import { pullImage } from '#core/images/pullImage.ts'
-import { imageOf } from '#core/state/read/rawService.ts'
 import { changeNode } from '../../nodes/index.ts'
 import type { MovePlan } from './movePlan.ts'
 import type { Move } from './moveJournalEntry.ts'
 import { isImageConstraint } from '#shared/swarm/imageConstraint.ts'
+import { imageOf } from '#shared/services/dockerSpec.ts'
 
 /**
  * Puts the services' images on the target node in advance, so that pulling them does not add to the

@@ -1,8 +1,8 @@
 import { shellLine } from '#shared/text/shellQuote.ts'
+import { constraintsOf } from '#shared/services/dockerSpec.ts'
 import type { ActionContext, PreviewBody } from '#core/actions/defineAction.ts'
 import { consequence, forService, formatList, pluralize } from '#core/actions/previewText.ts'
 import { nodeNames, replicaCount, toSpecChange } from '../../services/index.ts'
-import { constraintsOf } from '../temporaryConstraints.ts'
 import { isStranded, planPins, type PinAction, type PlannedPin } from './pinPlan.ts'
 
 export const checkPins = (pins: readonly PlannedPin[], context: ActionContext) =>
