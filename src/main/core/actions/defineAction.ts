@@ -13,8 +13,12 @@ export interface ActionContext<Tools = ActionTools> {
   readonly signal: AbortSignal
 }
 
+export const PREVIEW_DEFAULTS = { intro: '', destructive: false, typedName: null, note: null } as const
+type OptionalField = keyof typeof PREVIEW_DEFAULTS | 'commands'
+
 /** Set `commands` if the equivalent CLI commands cannot be derived from the action alone. */
-export type PreviewBody = Omit<ActionPreview, 'commands' | 'asOf'> & Partial<Pick<ActionPreview, 'commands'>>
+export type PreviewBody = Omit<ActionPreview, OptionalField | 'asOf'> &
+  Partial<Pick<ActionPreview, OptionalField>>
 
 export interface ActionDefinition<Input extends Action, Tools = ActionTools> {
   /**

@@ -26,9 +26,6 @@ const unmark = defineAction<'alwaysOn.unmark', AlwaysOnTools>({
       'The swarm will no longer name this host, for anyone. Do this only if the host is gone for good: it does not stop the host or remove its SSH key.',
     consequences: [],
     confirm: 'Forget host',
-    destructive: false,
-    typedName: null,
-    note: null,
   }),
   run: async (action, { tools: { markers, connection } }) => {
     await markers.remove(connection.id)
@@ -81,9 +78,6 @@ export class Moves {
           intro: 'To see which items would move, open Settings ▸ Always-on host.',
           consequences: [{ tone: 'ok', text, detail }],
           confirm: `Move ${name}`,
-          destructive: false,
-          typedName: null,
-          note: null,
         }
       },
       start: async (action, signal) => {

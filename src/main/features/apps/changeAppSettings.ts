@@ -181,7 +181,6 @@ export async function previewChange(
   const unbuilt = findStaleBuildVariables(merged, recordOf(action, spec), spec)
   return {
     title: `Change settings of ${action.app}?`,
-    intro: '',
     consequences: [
       replacesTasks(spec, after)
         ? consequence('busy', describeUpdateOrder(after), 'If the new tasks fail, Docker will roll back.')
@@ -200,8 +199,6 @@ export async function previewChange(
       ...(pinnedTo === '' ? [] : [createSingleNodeWarning(action.app, pinnedTo)]),
     ],
     confirm: 'Change settings',
-    destructive: false,
-    typedName: null,
     note: 'To undo, roll back the service.',
   }
 }

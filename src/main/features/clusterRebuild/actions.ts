@@ -97,8 +97,6 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
       ...(risks.length > 0 && { dataRisks: risks }),
       rebuildOffers: offers,
       confirm: 'Restore',
-      destructive: false,
-      typedName: null,
       note: 'No existing data will be deleted.',
     }
   },

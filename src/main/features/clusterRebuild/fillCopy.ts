@@ -120,8 +120,6 @@ export const fillCopy = defineAction<'stack.duplicate', RebuildTools>({
         ),
       ],
       confirm: `Create ${action.name}`,
-      destructive: false,
-      typedName: null,
       note: `${action.stack} will not change.`,
     }
   },

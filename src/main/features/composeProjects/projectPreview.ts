@@ -1,13 +1,14 @@
 import { commandLine, type ActionOf } from '#shared/actions/index.ts'
 import { AppError } from '#shared/errors.ts'
 import type { ComposeProject } from '#shared/contract/standalone.ts'
-import type { ActionPreview, Consequence } from '#shared/state/operation.ts'
+import type { Consequence } from '#shared/state/operation.ts'
 import { formatFileList } from './composeScript.ts'
 import { findCompose, isComposeV1 } from './findCompose.ts'
 import { findSavedCredentials } from './temporaryCredentials.ts'
 import { inspectRemoteProject, type RemoteProjectState } from './inspectRemoteProject.ts'
 import { listProjects } from './listProjects.ts'
 import { formatPreciseBytes } from '#shared/text/units.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import { getProjectHost } from './projectNode.ts'
 import type { ProjectTools } from './projectTools.ts'
 
@@ -15,7 +16,7 @@ export async function projectPreview(
   action: ActionOf<'compose.up' | 'compose.down'>,
   tools: ProjectTools,
   signal: AbortSignal,
-): Promise<Omit<ActionPreview, 'asOf'>> {
+): Promise<PreviewBody> {
   const host = await getProjectHost(action.kind === 'compose.down' ? action.node : undefined, tools, signal)
   const engine = await host.engine(signal)
   const [cli, [existing]] = await Promise.all([
@@ -44,7 +45,6 @@ export async function projectPreview(
     const registries = [...findSavedCredentials(images, (server) => tools.savedCredentials(server)).keys()]
     return {
       title: existing === undefined ? `Start ${action.project}?` : `Update ${action.project}?`,
-      intro: '',
       consequences: [
         {
           tone: 'busy',
@@ -71,16 +71,12 @@ export async function projectPreview(
       ],
       commands: project.dockerfiles.length === 0 ? commands : commands.map((line) => `${line} --build`),
       confirm: existing === undefined ? `Start ${action.project}` : `Update ${action.project}`,
-      destructive: false,
-      typedName: null,
-      note: null,
     }
   }
   if (existing === undefined)
     throw new AppError('engine.notFound', `There is no project ${action.project} on ${host.address}.`)
   return {
     title: `Take ${action.project} down?`,
-    intro: '',
     consequences: [
       {
         tone: 'bad',
@@ -96,7 +92,6 @@ export async function projectPreview(
     confirm: `Take ${action.project} down`,
     destructive: true,
     typedName: action.volumes ? action.project : null,
-    note: null,
   }
 }
 

@@ -225,8 +225,6 @@ export const add = defineAction<'database.add'>({
       ],
       commands,
       confirm: `Add ${title}`,
-      destructive: false,
-      typedName: null,
       note: 'To undo, remove the database.',
     }
   },

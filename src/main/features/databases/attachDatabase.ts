@@ -91,8 +91,6 @@ export const attach = defineAction<'database.attach'>({
         consequence('ok', `${database.name} will keep running.`),
       ],
       confirm: `Attach ${database.name}`,
-      destructive: false,
-      typedName: null,
       note: 'To undo, detach the database.',
     }
   },
@@ -156,8 +154,6 @@ export const detach = defineAction<'database.detach'>({
       intro: `${name} will keep running with all its data.`,
       consequences: [restart],
       confirm: `Detach ${name}`,
-      destructive: false,
-      typedName: null,
       note: 'To undo, attach the database again.',
     }
   },

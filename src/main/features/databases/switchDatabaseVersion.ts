@@ -63,7 +63,6 @@ export const switchVersion = defineAction<'database.switch'>({
       ],
       confirm: `Switch to ${newVersion}`,
       destructive: true,
-      typedName: null,
       note: 'To undo, switch back to the previous volume.',
     }
   },

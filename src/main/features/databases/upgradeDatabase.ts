@@ -130,7 +130,6 @@ export const upgrade = defineAction<'database.raise'>({
       ],
       confirm: `Upgrade to ${newVersion}`,
       destructive: servicesToStop.length > 0,
-      typedName: null,
       note: 'To undo, switch back to the previous volume.',
     }
   },

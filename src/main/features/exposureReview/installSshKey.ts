@@ -92,7 +92,6 @@ export const createSshKeyActions = (homeDir: string) => ({
     // The preview does not read the key, because users without the admin role can request previews.
     preview: async (action, context) => ({
       title: `Install your SSH key on ${formatList((await findNodes(action, context)).map(({ hostname }) => hostname))}?`,
-      intro: '',
       consequences: [
         consequence(
           'busy',
@@ -106,8 +105,6 @@ export const createSshKeyActions = (homeDir: string) => ({
         ),
       ],
       confirm: 'Install key',
-      destructive: false,
-      typedName: null,
       note: 'To undo, remove the authorized_keys line that ends in added-by-swarmdeck.',
     }),
     run: async (action, context) => {

@@ -80,8 +80,6 @@ export const allowAddress = defineAction<'cluster.allowAddress'>({
       ),
     ],
     confirm: 'Allow address',
-    destructive: false,
-    typedName: null,
     note: 'Until the server joins, you can remove the address on the Cluster page.',
   }),
   run: async (action, context) => {
@@ -137,9 +135,6 @@ export const revokeAddress = defineAction<'cluster.revokeAddress'>({
       intro: `Swarmdeck will delete its firewall rules for ${address} on each node.`,
       consequences: [consequence('hold', 'Keep the address if a node’s traffic comes from it through NAT.')],
       confirm: 'Remove address',
-      destructive: false,
-      typedName: null,
-      note: null,
     }
   },
   run: async (action, context) => {

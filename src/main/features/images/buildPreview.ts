@@ -1,6 +1,6 @@
 import { commandLine, withoutSecrets, type ActionOf } from '#shared/actions/index.ts'
 import { formatPreciseBytes } from '#shared/text/units.ts'
-import type { ActionPreview } from '#shared/state/operation.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import { applyIgnoreFile } from './buildContext.ts'
@@ -15,7 +15,7 @@ export async function buildPreview(
   action: ActionOf<'image.build'>,
   tools: ImageTools,
   signal: AbortSignal,
-): Promise<Omit<ActionPreview, 'asOf'>> {
+): Promise<PreviewBody> {
   const fullContext = tools.context(action.context)
   await readDockerfile(fullContext, action.dockerfile)
   const context = await applyIgnoreFile(fullContext, action.dockerfile)
@@ -26,7 +26,6 @@ export async function buildPreview(
   const ignored = context.ignored === 0 ? '' : `; .dockerignore excludes ${context.ignored}`
   return {
     title: `Build ${action.image}?`,
-    intro: '',
     consequences: [
       {
         tone: 'busy',
@@ -49,8 +48,6 @@ export async function buildPreview(
     ],
     commands: commandLine(withoutSecrets(action)),
     confirm: action.push ? 'Build and push' : 'Build image',
-    destructive: false,
-    typedName: null,
     note: 'Any existing image with the same name will be replaced.',
   }
 }

@@ -23,7 +23,6 @@ export async function previewPull(
   const hasCredentials = (await tools.logins(image)) !== null
   return {
     title: `Pull ${image}?`,
-    intro: '',
     consequences: [
       consequence(
         'busy',
@@ -34,9 +33,6 @@ export async function previewPull(
       ),
     ],
     confirm: 'Pull image',
-    destructive: false,
-    typedName: null,
-    note: null,
   }
 }
 

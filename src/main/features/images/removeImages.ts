@@ -78,7 +78,6 @@ export async function previewRemoval(
   return {
     subject,
     title: `Remove ${subject}?`,
-    intro: '',
     consequences: [
       affected.length === 0
         ? consequence('idle', 'Nothing can be removed.', '')

@@ -57,11 +57,8 @@ export function createNetworkPreview(
   ]
   return {
     title: `Create network ${name}?`,
-    intro: '',
     consequences,
     confirm: 'Create network',
-    destructive: false,
-    typedName: null,
     note: 'To undo, remove the network.',
   }
 }
@@ -73,7 +70,6 @@ export function removeNetworkPreview(context: NetworkContext): PreviewBody {
   return {
     subject: name,
     title: `Remove ${name}?`,
-    intro: '',
     consequences: [
       consequence('ok', 'No services are attached to this network.'),
       ...(ingress

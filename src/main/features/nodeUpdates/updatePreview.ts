@@ -100,7 +100,6 @@ export async function previewUpdate(
     ],
     confirm: 'Update nodes',
     destructive: true,
-    typedName: null,
     note: 'The update will stop at the first failure, and cannot be undone. Swarmdeck refreshes the package lists first, so it may install more updates than are listed here.',
   }
 }

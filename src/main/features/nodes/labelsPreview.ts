@@ -1,9 +1,10 @@
 // Previews a label change: which services become eligible for the node, and which have to leave it.
-import type { ActionPreview, Consequence } from '#shared/state/operation.ts'
+import type { Consequence } from '#shared/state/operation.ts'
 import { labelChanges } from '#shared/swarm/labelChanges.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import type { Service } from '#shared/model/swarm/service.ts'
 import { labelKeyOf, meetsConstraints } from '#shared/swarm/constraintMatch.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import type { NodeContext } from './drain/availabilityPreview.ts'
 import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
 import { liveTasks } from '../services/index.ts'
@@ -12,7 +13,7 @@ import { liveTasks } from '../services/index.ts'
 export function labelsPreview(
   after: Readonly<Record<string, string>>,
   { node, tasks, services }: Pick<NodeContext, 'node' | 'tasks' | 'services'>,
-): Omit<ActionPreview, 'commands' | 'asOf'> {
+): PreviewBody {
   const { added, changed, removed } = labelChanges(node.labels, after)
   const changedKeys = new Set([...added, ...changed, ...removed])
   const effects = describeEffects({ ...node, labels: { ...after } })
@@ -29,7 +30,6 @@ export function labelsPreview(
     ],
     confirm: `Change labels of ${node.hostname}`,
     destructive: effects.some(({ tone }) => tone === 'bad'),
-    typedName: null,
     note: changedKeys.size === 0 ? null : 'Can be undone by restoring the previous labels.',
   }
 

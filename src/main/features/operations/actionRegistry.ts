@@ -3,7 +3,12 @@ import { AppError } from '#shared/errors.ts'
 import type { ActionPreview } from '#shared/state/operation.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
-import type { ActionDefinition, ActionTable, ActionContext } from '#core/actions/defineAction.ts'
+import {
+  PREVIEW_DEFAULTS,
+  type ActionDefinition,
+  type ActionTable,
+  type ActionContext,
+} from '#core/actions/defineAction.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
 
 export interface ActionRegistry<Tools = ActionTools> {
@@ -38,7 +43,7 @@ export function createActionRegistry<Tools extends ActionTools>(
       const asOf = new Date().toISOString()
       const body = await find(action.kind).preview(action, context)
       await checkProposal(action, context)
-      return { ...body, commands: body.commands ?? commandLine(action), asOf }
+      return { ...PREVIEW_DEFAULTS, ...body, commands: body.commands ?? commandLine(action), asOf }
     },
     run: async (action, context) => {
       await checkProposal(action, context)

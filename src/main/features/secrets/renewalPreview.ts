@@ -30,7 +30,7 @@ export function renewalPreview({ plan, renewal, warning }: Rotation, context: Ro
       title: `Renew the certificate in ${plan.from.base}?`,
       confirm: dropped.length > 0 ? 'Renew anyway' : 'Renew',
     }),
-    intro: `It covers ${formatList(next.names, 8)}. ${body.intro}`,
+    intro: `It covers ${formatList(next.names, 8)}. ${body.intro ?? ''}`,
     settings: {
       headline: '',
       detail: '',

@@ -27,7 +27,6 @@ export function createObjectPreview(action: CreateObjectAction, all: readonly Sw
       : []
   return {
     title: `Create ${kind} ${name}?`,
-    intro: '',
     consequences: [
       ...generated,
       driver !== undefined

@@ -120,7 +120,6 @@ export function imagePreview(
   return {
     ...(row && { services: [{ ...row, isCurrent: row.isCurrent && skipsSameImage(action) }] }),
     title: `Update ${name} to ${target}?`,
-    intro: '',
     consequences: [
       ...describeRestart(action, context, isSameTag && !isNewBuild),
       consequence(
@@ -131,8 +130,6 @@ export function imagePreview(
       ...describeCredentials(action, context),
     ],
     confirm: `Update ${name}`,
-    destructive: false,
-    typedName: null,
     note: 'To undo, roll back the service.',
     unattended: checkAutoRollback(context),
   }

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { ActionOf } from '#shared/actions/index.ts'
 import { eligibleNodes } from '#shared/swarm/constraintMatch.ts'
 import { AppError, assertNever } from '#shared/errors.ts'
-import type { ActionPreview, Consequence } from '#shared/state/operation.ts'
+import type { Consequence } from '#shared/state/operation.ts'
 import type { ServiceDraft, UpdatePolicy } from '#shared/services/serviceSpec.ts'
 import { withSetting } from '#shared/services/serviceSettings.ts'
 import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
@@ -15,7 +15,7 @@ import { resolveImage, type ResolvedImage } from '#core/images/resolveImage.ts'
 import type { RegistryAuthProvider } from '#core/images/credentials.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
-import { defineAction, type ActionContext } from '#core/actions/defineAction.ts'
+import { type PreviewBody, defineAction, type ActionContext } from '#core/actions/defineAction.ts'
 import type { ProposedService } from '#core/actions/proposal.ts'
 import { loadSpecNames } from './referenceResolver.ts'
 import { toNewService } from './proposals.ts'
@@ -221,13 +221,9 @@ const policyOf = (policy: UpdatePolicy): Record<string, unknown> => ({
 
 type PreviewState = Pick<ClusterState, 'nodes' | 'services' | 'networks'>
 
-export function createPreview(
-  draft: ServiceDraft,
-  state: PreviewState,
-): Omit<ActionPreview, 'commands' | 'asOf'> {
+export function createPreview(draft: ServiceDraft, state: PreviewState): PreviewBody {
   return {
     title: `Create ${draft.name}?`,
-    intro: '',
     consequences: [
       ...checkName(draft, state),
       describeStart(draft, state),
@@ -240,8 +236,6 @@ export function createPreview(
       ),
     ],
     confirm: `Create ${draft.name}`,
-    destructive: false,
-    typedName: null,
     note: 'To undo, remove the service.',
   }
 }

@@ -186,7 +186,6 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
     },
     confirm: `Update ${service.name}`,
     destructive: logNode !== undefined || (replicas === 0 && changesField('replicas')),
-    typedName: null,
     note: logNode === undefined ? 'Can be undone.' : null,
   }
 }

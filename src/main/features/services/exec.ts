@@ -61,7 +61,6 @@ function previewExec(context: ServiceContext, action: ExecAction): PreviewBody {
   return {
     subject: name,
     title: `Run a command in ${name}`,
-    intro: '',
     consequences: [
       targets.length === 0
         ? consequence(
@@ -84,9 +83,6 @@ function previewExec(context: ServiceContext, action: ExecAction): PreviewBody {
             ),
     ],
     confirm: `Run a command in ${name}`,
-    destructive: false,
-    typedName: null,
-    note: null,
     ...(targets.length > 0 && { commands: dockerCommands(action, targets) }),
   }
 }

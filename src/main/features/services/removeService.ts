@@ -1,6 +1,5 @@
 import type { ActionOf } from '#shared/actions/index.ts'
 import { readDatabaseRecord } from '#shared/databases/databaseStateLabels.ts'
-import type { ActionPreview } from '#shared/state/operation.ts'
 import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import { removeService as removeDockerService } from '#core/docker/api/services.ts'
@@ -14,7 +13,7 @@ import {
   previewServiceAction,
 } from './servicePreviewContext.ts'
 import { summarizeSpec } from './specSummary.ts'
-import { defineAction } from '#core/actions/defineAction.ts'
+import { type PreviewBody, defineAction } from '#core/actions/defineAction.ts'
 
 export type RemoveAction = ActionOf<'service.remove'>
 
@@ -38,7 +37,7 @@ export async function removeService(
   }
 }
 
-export function removePreview(context: ServiceContext): Omit<ActionPreview, 'commands' | 'asOf'> {
+export function removePreview(context: ServiceContext): PreviewBody {
   const { service, tasks, nodes, raw } = context
   const live = liveTasks(tasks)
   const database = readDatabaseRecord(service.labels)

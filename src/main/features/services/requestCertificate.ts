@@ -28,9 +28,6 @@ export const certificate = defineAction<'service.requestCertificate'>({
       intro: 'No task will restart.',
       consequences: [],
       confirm: 'Request certificate',
-      destructive: false,
-      typedName: null,
-      note: null,
     })),
   run: async (action, { engine, signal }) => {
     const { before, warnings } = await requestCertificate(engine, action.service, signal)

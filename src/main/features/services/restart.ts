@@ -161,9 +161,6 @@ function runOncePreview({ service }: ServiceContext): PreviewBody {
     ],
     commands: [runOnceCommand(service)],
     confirm: `Run ${name}`,
-    destructive: false,
-    typedName: null,
-    note: null,
   }
 }
 
@@ -172,11 +169,8 @@ export function restartPreview(context: ServiceContext): PreviewBody {
   const { name } = context.service
   return {
     title: `Restart ${name}?`,
-    intro: '',
     consequences: describeRollingUpdate(context, summarizeSpec(context.raw.Spec).update),
     confirm: `Restart ${name}`,
-    destructive: false,
-    typedName: null,
     note: 'The image and settings will not change.',
   }
 }

@@ -161,7 +161,6 @@ export function rollbackPreview(
   const scalesToZero = replicasOf(previous) === 0 && replicasOf(current) !== 0
   return {
     title: `Roll ${name} back?`,
-    intro: '',
     settings: { headline: pluralize(changed.length, 'field changes', 'fields change'), detail: '', changed },
     consequences: [
       ...(missing.length === 0
@@ -194,7 +193,6 @@ export function rollbackPreview(
     ],
     confirm: `Roll ${name} back`,
     destructive: scalesToZero,
-    typedName: null,
     note: 'Restores the version that Docker saved before the last update. To undo, roll back again.',
   }
 }

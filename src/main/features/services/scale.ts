@@ -1,6 +1,6 @@
 import type { ActionOf } from '#shared/actions/index.ts'
 import { AppError } from '#shared/errors.ts'
-import type { ActionPreview, Consequence } from '#shared/state/operation.ts'
+import type { Consequence } from '#shared/state/operation.ts'
 import { formatPreciseBytes } from '#shared/text/units.ts'
 import { staleValueError } from './updateServiceSpec.ts'
 import { updateServiceAndStackFile, previewServiceAndStackFile } from './updateServiceAndStackFile.ts'
@@ -14,7 +14,7 @@ import {
 } from './servicePreviewContext.ts'
 import { estimateCapacity } from './estimateCapacity.ts'
 import { summarizeSpec } from './specSummary.ts'
-import { defineAction } from '#core/actions/defineAction.ts'
+import { type PreviewBody, defineAction } from '#core/actions/defineAction.ts'
 import { isDatabase } from '#shared/databases/databasePorts.ts'
 
 export type ScaleAction = ActionOf<'service.scale'>
@@ -37,10 +37,8 @@ function applyScale(spec: RawSpec, { replicas, from }: ScaleAction): RawSpec {
   return { ...spec, Mode: { ...spec.Mode, Replicated: { ...spec.Mode.Replicated, Replicas: replicas } } }
 }
 
-type Body = Omit<ActionPreview, 'commands' | 'asOf'>
-
 /** Throws the same errors as `applyScale`. */
-export function scalePreview(action: ScaleAction, context: ServiceContext): Body {
+export function scalePreview(action: ScaleAction, context: ServiceContext): PreviewBody {
   applyScale(context.raw.Spec, action)
   const { name } = context.service
   const current = replicasOf(context.raw.Spec) ?? 0
@@ -50,7 +48,6 @@ export function scalePreview(action: ScaleAction, context: ServiceContext): Body
       replicas === current
         ? `${name} is already scaled to ${current}`
         : `Scale ${name} from ${current} to ${replicas}?`,
-    intro: '',
     consequences:
       replicas === current
         ? [
@@ -65,7 +62,6 @@ export function scalePreview(action: ScaleAction, context: ServiceContext): Body
           : describeScaleDown(current - replicas, replicas, context),
     confirm: `Scale ${name} to ${replicas}`,
     destructive: replicas < current,
-    typedName: null,
     note: replicas === current ? null : `Can be undone by scaling back to ${current}.`,
   }
 }

@@ -18,8 +18,6 @@ const addMachines = defineAction<'swarm.addMachines', SetupTools>({
       consequences: steps.map(({ title }) => consequence('ok', `${title}.`)),
       commands: steps.flatMap(({ commands }) => commands),
       confirm: machines.length === 1 ? 'Set up 1 server' : `Set up ${machines.length} servers`,
-      destructive: false,
-      typedName: null,
       note: 'You can stop, resume or undo the setup.',
     }
   },

@@ -68,8 +68,6 @@ export async function previewRelocation(
     ].filter((each) => each !== false),
     ...(risks.length > 0 && { dataRisks: risks }),
     confirm: isRemount ? 'Remount' : 'Change location',
-    destructive: false,
-    typedName: null,
     note: 'Docker deletes the logs of the stopped tasks, and each service’s previous version.',
   }
   if (!action.stackFile) return body

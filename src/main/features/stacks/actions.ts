@@ -1,7 +1,6 @@
 // Deploys, restores, stops, starts and removes stacks.
 import type { ActionOf } from '#shared/actions/index.ts'
-import type { ActionPreview } from '#shared/state/operation.ts'
-import { defineAction } from '#core/actions/defineAction.ts'
+import { type PreviewBody, defineAction } from '#core/actions/defineAction.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import { adoptStack } from './adoptStack.ts'
@@ -67,7 +66,7 @@ async function restorePreview(
   action: ActionOf<'stack.restore'>,
   tools: StackActionTools,
   signal: AbortSignal,
-): Promise<Omit<ActionPreview, 'asOf'>> {
+): Promise<PreviewBody> {
   const { targetRevision, pendingPlan } = await planRestore(engine, action, tools, await getState(), signal)
   const { number } = targetRevision.revision
   return {
@@ -79,7 +78,6 @@ async function restorePreview(
     commands: pendingPlan.plan.commands,
     confirm: `Roll back to revision ${number}`,
     destructive: pendingPlan.plan.items.some(({ verb }) => verb === 'remove'),
-    typedName: null,
     note: 'The files are deployed as a new revision, so you can undo this with another rollback.',
   }
 }

@@ -67,9 +67,6 @@ export const adoptStack = defineAction<'stack.adopt', StackActionTools>({
         ),
       ],
       confirm: `Adopt ${stack}`,
-      destructive: false,
-      typedName: null,
-      note: null,
     }
   },
   async run(action, context) {

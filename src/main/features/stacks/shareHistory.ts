@@ -20,8 +20,6 @@ export const shareHistory = defineAction<'swarm.shareHistory', StackActionTools>
     commands: [],
     confirm: on ? 'Turn on' : 'Turn off and delete',
     destructive: !on,
-    typedName: null,
-    note: null,
   }),
   run: async (action, { tools: { stacks, connection }, signal }) => {
     await stacks.history.setEnabled(connection.id, action.on, signal)

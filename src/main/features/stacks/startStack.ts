@@ -64,9 +64,6 @@ export const startStack = defineAction<'stack.start'>({
       consequences: [consequence('ok', 'Finished jobs will not run again.')],
       commands,
       confirm: `Start ${stack}`,
-      destructive: false,
-      typedName: null,
-      note: null,
     }
   },
   run: async (action, context) => {

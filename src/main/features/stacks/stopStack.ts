@@ -97,7 +97,6 @@ export const stopStack = defineAction<'stack.stop'>({
       commands,
       confirm: `Stop ${stack}`,
       destructive: pending.length > 0,
-      typedName: null,
       note: 'Docker deletes the logs of the stopped tasks, and each service’s previous version.',
     }
   },

@@ -101,7 +101,6 @@ export function previewReplacement(context: ServiceContext, reference: string): 
   const startsFirst = summarizeSpec(context.raw.Spec).update.order === 'start-first'
   return {
     title: `Replace ${task.name}?`,
-    intro: '',
     consequences: [
       consequence(
         'hold',
@@ -151,9 +150,6 @@ export function previewReplacement(context: ServiceContext, reference: string): 
       consequence('idle', 'Files written inside the task’s container will be lost. Volumes will be kept.'),
     ],
     confirm: 'Replace task',
-    destructive: false,
-    typedName: null,
-    note: null,
     commands: commandsOf(plan),
   }
 }

@@ -27,9 +27,6 @@ export const authorizeAction = defineAction<'alwaysOn.authorize', AlwaysOnTools>
         consequence('idle', `${hostName} will trust only a host key that this computer has verified.`),
       ],
       confirm: 'Give access',
-      destructive: false,
-      typedName: null,
-      note: null,
     }
   },
   run: async (action, { engine, tools, signal }) => {

@@ -361,8 +361,6 @@ export async function finishCanary(
   }
 }
 
-const previewDefaults = { intro: '', destructive: false, typedName: null } as const
-
 export const previewCanary = async (
   { app }: ActionOf<'app.beside'>,
   engine: Engine,
@@ -371,7 +369,6 @@ export const previewCanary = async (
 ): Promise<PreviewBody> => {
   await requireTraefik3(engine, app, tools, signal)
   return {
-    ...previewDefaults,
     title: `Start this version as a canary?`,
     consequences: [
       consequence(
@@ -387,7 +384,6 @@ export const previewCanary = async (
 }
 
 export const previewTrafficSplit = async ({ app, percent }: ActionOf<'app.share'>): Promise<PreviewBody> => ({
-  ...previewDefaults,
   title: `Send ${percent}% of requests to the new version of ${app}?`,
   consequences: [
     consequence('ok', 'No tasks will be restarted.', 'Traefik will apply the change within 15 seconds.'),
@@ -399,7 +395,6 @@ export const previewTrafficSplit = async ({ app, percent }: ActionOf<'app.share'
 export const previewFinishCanary = async ({ app, keep }: ActionOf<'app.settle'>): Promise<PreviewBody> =>
   keep === 'next'
     ? {
-        ...previewDefaults,
         title: `Replace the old version of ${app}?`,
         consequences: [
           consequence(
@@ -412,7 +407,6 @@ export const previewFinishCanary = async ({ app, keep }: ActionOf<'app.settle'>)
         note: 'To undo, switch back to the previous version.',
       }
     : {
-        ...previewDefaults,
         title: `Remove the new version of ${app}?`,
         consequences: [
           consequence('ok', 'All requests will go to the old version, then the new tasks will stop.'),

@@ -199,8 +199,6 @@ export async function previewDeploy(
         : []),
     ],
     confirm: exists ? `Deploy ${app}` : `Create ${app}`,
-    destructive: false,
-    typedName: null,
     ...(exists ? {} : { commands: toEquivalentCommands(plan) }),
     note: exists ? 'To undo, switch back to the previous version.' : 'To undo, remove the app.',
   }

@@ -76,7 +76,6 @@ export async function previewSwitch(
   if (hasCanary(await tools.clusterState(signal), app)) throw canaryConflictError(app)
   return {
     title: `Switch ${app} to another version?`,
-    intro: '',
     consequences: [
       consequence(
         'busy',
@@ -86,8 +85,6 @@ export async function previewSwitch(
       ...describeSkippedCommit(record.autoDeploy, findCommitToSkip(tools, app, version.commit)),
     ],
     confirm: `Switch ${app}`,
-    destructive: false,
-    typedName: null,
     note: 'Can be undone by switching back.',
   }
 }

@@ -54,7 +54,6 @@ export async function previewChangePreviews(
   ]
   return {
     title: `Change preview settings for ${app}?`,
-    intro: '',
     consequences: [
       isAutomatic(action)
         ? consequence(
@@ -82,8 +81,6 @@ export async function previewChangePreviews(
           ]),
     ],
     confirm: 'Change preview settings',
-    destructive: false,
-    typedName: null,
     note: `${app}’s tasks will not be restarted.`,
   }
 }

@@ -216,8 +216,6 @@ export async function previewCreatePreview(
       ),
     ],
     confirm: exists ? 'Rebuild preview' : 'Create preview',
-    destructive: false,
-    typedName: null,
     note: exists ? 'To undo, switch back to the previous version.' : 'To undo, remove the preview.',
   }
 }

@@ -176,8 +176,6 @@ export const addCertificate = defineAction<'app.addCertificate'>({
           : []),
       ],
       confirm: 'Add certificate',
-      destructive: false,
-      typedName: null,
       note: 'A site that already has a certificate from Let’s Encrypt may keep it.',
       commands: toCommands(plan),
     }
@@ -208,7 +206,6 @@ export const removeCertificate = defineAction<'app.removeCertificate'>({
       ],
       confirm: 'Remove certificate',
       destructive: true,
-      typedName: null,
       note: 'The certificate and its key will be deleted.',
       commands: toCommands(plan),
     }

@@ -43,7 +43,6 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
     ).length
     return {
       title: 'Set up a registry in this swarm?',
-      intro: '',
       consequences: [
         consequence(
           'busy',
@@ -73,8 +72,6 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
         ),
       ],
       confirm: 'Set up registry',
-      destructive: false,
-      typedName: null,
       note: 'To undo, remove the registry’s stack.',
     }
   },

@@ -115,9 +115,6 @@ export const testDefinition = defineAction<'backup.testDefinition', BackupTools>
       subject,
       title: `Test the backup of ${subject}?`,
       confirm: 'Test the backup',
-      destructive: false,
-      typedName: null,
-      note: null,
     }
     if (plan === null)
       return {

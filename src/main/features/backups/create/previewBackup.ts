@@ -43,9 +43,6 @@ export async function previewBackup(
       ...(await describeDestination(items, action, context)),
     ],
     confirm: `Back up ${subject}`,
-    destructive: false,
-    typedName: null,
-    note: null,
   }
 }
 

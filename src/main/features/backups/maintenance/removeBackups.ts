@@ -66,7 +66,6 @@ export async function previewRemoval(
   return {
     subject,
     title: `Remove ${subject}?`,
-    intro: '',
     consequences: [
       consequence(
         'bad',
@@ -88,7 +87,6 @@ export async function previewRemoval(
     ],
     confirm: `Remove ${subject}`,
     destructive: true,
-    typedName: null,
     note: 'Cannot be undone.',
   }
 }

@@ -76,9 +76,6 @@ export async function previewTest(
           ]),
     ],
     confirm: `Test ${subject}`,
-    destructive: false,
-    typedName: null,
-    note: null,
   }
 }
 

@@ -162,7 +162,6 @@ export async function previewRestore(
         : `Stop ${names} and restore`,
     destructive: isInPlace,
     typedName: isInPlace ? backup.name : null,
-    note: null,
   }
   if (isInPlace) return body
   const changes = specs.map(({ service, spec }) => ({

@@ -53,8 +53,6 @@ export async function restartPreview(host: Host, name: string, signal: AbortSign
       consequence('ok', 'No swarm state will be lost.'),
     ],
     confirm: `Restart Docker on ${name}`,
-    destructive: false,
-    typedName: null,
     note: 'If the node reports the same error afterward, fix the cause before you restart Docker again.',
   }
 }

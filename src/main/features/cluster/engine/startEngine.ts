@@ -59,8 +59,6 @@ export async function startEnginePreview(
       ),
     ],
     confirm: `Start Docker on ${name}`,
-    destructive: false,
-    typedName: null,
     note: 'If Docker fails to start, the last lines of its log will be shown.',
   }
 }

@@ -28,9 +28,7 @@ export async function autolockPreview(
   const isUnchanged = isAutolocked(swarm) === on
   const common = {
     title: `Turn autolock ${state}?`,
-    intro: '',
     confirm: `Turn autolock ${state}`,
-    typedName: null,
   }
   if (isUnchanged) {
     const consequences = [consequence('idle', 'Nothing will change.', `Autolock is already ${state}.`)]
@@ -119,7 +117,6 @@ export async function unlockKeyPreview(
   const isSaved = unlockKeys.current(swarm.ID) !== null
   return {
     title: 'Rotate the unlock key?',
-    intro: '',
     consequences: [
       consequence(
         'hold',
@@ -144,8 +141,6 @@ export async function unlockKeyPreview(
         : consequence('hold', 'You can view the new key afterward.'),
     ],
     confirm: 'Rotate unlock key',
-    destructive: false,
-    typedName: null,
     note: 'You can rotate the key again at any time.',
   }
 }
@@ -159,7 +154,6 @@ export async function tokenPreview(
   await readSwarm(engine, signal)
   return {
     title: `Rotate the ${role} join token?`,
-    intro: '',
     consequences: [
       consequence(
         'hold',
@@ -173,8 +167,6 @@ export async function tokenPreview(
       ),
     ],
     confirm: 'Rotate token',
-    destructive: false,
-    typedName: null,
     note: 'You can rotate the token again at any time.',
   }
 }
@@ -195,7 +187,6 @@ export async function caPreview(engine: Engine, signal: AbortSignal): Promise<Pr
         ]
   return {
     title: 'Rotate the swarm’s CA?',
-    intro: '',
     consequences: [
       consequence(
         'hold',
@@ -219,8 +210,6 @@ export async function caPreview(engine: Engine, signal: AbortSignal): Promise<Pr
       ),
     ],
     confirm: 'Rotate CA',
-    destructive: false,
-    typedName: null,
     note: 'You can rotate the CA again at any time.',
   }
 }

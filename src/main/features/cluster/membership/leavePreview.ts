@@ -39,7 +39,6 @@ export async function leavePreview(
   const deletesSwarm = impact.kind === 'swarm'
   return {
     title: deletesSwarm ? 'Delete the swarm?' : `Remove ${membership.name} from its swarm?`,
-    intro: '',
     consequences: [
       ...(await impactConsequences(engine, getState, membership, impact, signal)),
       ...(await taskConsequences(engine, deletesSwarm, signal)),

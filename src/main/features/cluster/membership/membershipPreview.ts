@@ -32,7 +32,6 @@ export async function initPreview(
   const pools = action.defaultAddrPool ?? []
   return {
     title: `Create a swarm on ${name}?`,
-    intro: '',
     consequences: [
       consequence(
         'ok',
@@ -68,8 +67,6 @@ export async function initPreview(
       ...containerNotes,
     ],
     confirm: 'Create swarm',
-    destructive: false,
-    typedName: null,
     note: 'To undo this, leave the swarm.',
   }
 }
@@ -115,8 +112,6 @@ export async function joinPreview(
       ...containerNotes,
     ],
     confirm: 'Join swarm',
-    destructive: false,
-    typedName: null,
     note: 'To undo this, leave the swarm.',
   }
 }

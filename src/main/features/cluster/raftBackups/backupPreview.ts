@@ -79,7 +79,6 @@ export async function backupPreview(
     ],
     confirm: `Back up ${name}`,
     destructive: tasks.length > 0 || standalone.length > 0 || !remaining.keepsQuorum,
-    typedName: null,
     note: 'If you stop the backup, Docker will be restarted.',
   }
 }

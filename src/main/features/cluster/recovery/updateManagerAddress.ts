@@ -111,8 +111,6 @@ export async function renewPreview(
     ],
     commands: commandsOf(context),
     confirm: 'Update address',
-    destructive: false,
-    typedName: null,
     note: 'If the update is interrupted, Swarmdeck will report which nodes are managers.',
   }
 }

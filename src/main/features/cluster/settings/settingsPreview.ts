@@ -25,8 +25,6 @@ export async function settingsPreview(
         ? [consequence('idle', 'Nothing will change.')]
         : changed.map((key) => effectOf(key, current, next)),
     confirm: 'Change settings',
-    destructive: false,
-    typedName: null,
     note: changed.length === 0 ? null : 'You can change the settings back at any time.',
   }
 }

@@ -28,8 +28,5 @@ export async function unlockPreview(
           ),
     ],
     confirm: 'Unlock swarm',
-    destructive: false,
-    typedName: null,
-    note: null,
   }
 }

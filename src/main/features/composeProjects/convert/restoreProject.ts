@@ -141,9 +141,6 @@ export const restoreProject = defineAction<'compose.restore', ProjectTools>({
     ),
     commands: commandLine(action),
     confirm: 'Return to Compose',
-    destructive: false,
-    typedName: null,
-    note: null,
   }),
   run: async (action, context) => {
     const { project, stack } = action

@@ -1,9 +1,10 @@
 // Builds the preview for pausing or activating a node. The previews for draining and removing a node reuse
 // some of the warnings in this file.
-import type { ActionPreview, Consequence } from '#shared/state/operation.ts'
+import type { Consequence } from '#shared/state/operation.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
 import type { Service } from '#shared/model/swarm/service.ts'
 import type { Task } from '#shared/model/swarm/task.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import { liveTasks, staleValueError } from '../../services/index.ts'
 import type { AvailabilityAction } from '../updateNode.ts'
 import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
@@ -16,15 +17,11 @@ export interface NodeContext {
   readonly services: ReadonlyMap<string, Service>
 }
 
-type AvailabilityPreview = Omit<ActionPreview, 'commands' | 'asOf'>
 /** Draining is handled by `drainPreview`. */
 type PauseOrActivateAction = Pick<AvailabilityAction, 'from'> & { readonly availability: 'active' | 'pause' }
 
 /** Throws AppError `engine.conflict` if the node's availability no longer matches `action.from`. */
-export function availabilityPreview(
-  action: PauseOrActivateAction,
-  context: NodeContext,
-): AvailabilityPreview {
+export function availabilityPreview(action: PauseOrActivateAction, context: NodeContext): PreviewBody {
   const { node } = context
   if (action.from !== undefined && action.from !== node.availability) {
     throw staleValueError(`The availability of ${node.hostname}`, action.from, node.availability)
@@ -33,7 +30,6 @@ export function availabilityPreview(
   return {
     subject: node.hostname,
     title: `${verb} ${node.hostname}?`,
-    intro: '',
     consequences:
       action.availability === node.availability
         ? [
@@ -58,8 +54,6 @@ export function availabilityPreview(
               ),
             ],
     confirm: `${verb} ${node.hostname}`,
-    destructive: false,
-    typedName: null,
     note: 'Can be undone at any time.',
   }
 }

@@ -29,14 +29,12 @@ export function drainPreview(
   const common = {
     subject: hostname,
     title: `Drain ${hostname}?`,
-    intro: '',
     commands: drainCommands(
       getNodeReference(node, context.nodes.values()),
       scaleUpFirst ? plan.scaleUps : [],
     ),
     confirm: `Drain ${hostname}`,
     destructive: taskCount > 0,
-    typedName: null,
     places: toPlacementRows(plan),
   }
   if (node.availability === 'drain') {

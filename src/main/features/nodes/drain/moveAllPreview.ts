@@ -73,8 +73,6 @@ export async function previewMoveAll(action: MoveAllAction, context: MoveAllCont
     ],
     commands: willDrain ? drain.commands : [],
     confirm: willDrain ? `Move ${count} and drain` : `Move ${count}`,
-    destructive: false,
-    typedName: null,
     note: 'If a move fails, repeat this action to continue.',
     places,
     ...(dataRisks.length > 0 && { dataRisks }),

@@ -60,8 +60,6 @@ export const openPort = defineAction<'node.openPort', NodeTools>({
       ],
       commands: [...commands],
       confirm: remedy.label,
-      destructive: false,
-      typedName: null,
       note: 'Swarmdeck will then test the network again.',
     }
   },

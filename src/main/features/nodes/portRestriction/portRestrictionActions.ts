@@ -48,8 +48,6 @@ export const restrictPorts = defineAction<'cluster.restrictPorts'>({
       ],
       commands: getCommands(plan),
       confirm: plan.isUpdate ? 'Update rules' : 'Restrict ports',
-      destructive: false,
-      typedName: null,
       note: 'Swarmdeck will test the network afterward and revert the change if the test fails.',
     }
   },
@@ -88,8 +86,6 @@ export const unrestrictPorts = defineAction<'cluster.unrestrictPorts'>({
     commands: [removeCommand],
     confirm: 'Remove restriction',
     destructive: true,
-    typedName: null,
-    note: null,
   }),
   run: async (action, { engine, tools, signal }) => {
     const getHost = await loadNodeHostGetter(tools, signal)

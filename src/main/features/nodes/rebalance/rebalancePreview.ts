@@ -50,8 +50,6 @@ export function rebalancePreview(
     ],
     commands: rebalanceCommands(services.map((each) => each.name)),
     confirm: `Rebalance ${name}`,
-    destructive: false,
-    typedName: null,
     note: services.length > 1 ? 'You can stop the rebalance after any service.' : null,
   }
 }

@@ -41,11 +41,7 @@ export function rolePreview(action: RoleAction, context: RoleContext & Connected
   if (node.role === role) {
     return {
       ...common,
-      intro: '',
       consequences: [consequence('idle', 'Nothing will change.', `${hostname} is already a ${role}.`)],
-      destructive: false,
-      typedName: null,
-      note: null,
     }
   }
   if (role === 'manager') {
@@ -56,8 +52,6 @@ export function rolePreview(action: RoleAction, context: RoleContext & Connected
         ...describeQuorumAfterPromotion(node, nodes.values()),
         ...describeRoleEffects(context, role),
       ],
-      destructive: false,
-      typedName: null,
       note: 'To undo, demote the node.',
     }
   }

@@ -1,8 +1,8 @@
 // Deploys the newest commit from a stack's repository if the deploy plan is safe to apply without review.
 import type { ActionOf } from '#shared/actions/index.ts'
 import { AppError } from '#shared/errors.ts'
-import type { ActionPreview } from '#shared/state/operation.ts'
 import type { MergeConflict, StackPlan } from '#shared/model/swarm/stack.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import { consequence, formatList } from '#core/actions/previewText.ts'
 import type { Engine } from '#core/docker/engine.ts'
@@ -167,7 +167,7 @@ export async function deployNewestPreview(
   { stack, from }: DeployNewestAction,
   tools: StackActionTools,
   signal: AbortSignal,
-): Promise<Omit<ActionPreview, 'asOf'>> {
+): Promise<PreviewBody> {
   const { info } = await tools.clusterState(signal)
   await tools.stacks.history.sync(tools.connection.id, stack, signal, { ifChanged: true })
   const git = getTrackedLocation(tools.stacks.revisions.list(info?.swarmId ?? '', stack), { stack, from })
@@ -184,8 +184,6 @@ export async function deployNewestPreview(
     ],
     commands: [],
     confirm: `Deploy ${stack}`,
-    destructive: false,
-    typedName: null,
     note: 'You can undo this by rolling back to the previous revision.',
   }
 }

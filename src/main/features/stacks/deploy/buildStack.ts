@@ -12,9 +12,6 @@ export const buildStack = defineAction<'stack.build', StackActionTools>({
       ({ services, node }) => consequence('busy', `${formatList(services)} will be built on ${node}.`),
     ),
     confirm: 'Build',
-    destructive: false,
-    typedName: null,
-    note: null,
   }),
   run: async (action, { tools }) => {
     const { stack } = action

@@ -1,8 +1,9 @@
 // Summarizes a deploy plan for the confirmation dialog.
-import type { ActionPreview, Consequence } from '#shared/state/operation.ts'
+import type { Consequence } from '#shared/state/operation.ts'
 import type { ActionOf } from '#shared/actions/index.ts'
 import { getFindingTone, summarizePlan } from '#shared/compose/planSummary.ts'
 import type { StackPlan } from '#shared/model/swarm/stack.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import { consequence, pluralize, formatList } from '#core/actions/previewText.ts'
@@ -15,7 +16,7 @@ export async function deployPreview(
   action: ActionOf<'stack.deploy'>,
   tools: StackActionTools,
   _signal: AbortSignal,
-): Promise<Omit<ActionPreview, 'asOf'>> {
+): Promise<PreviewBody> {
   const { plan } = tools.stacks.plans.get(action.plan, tools.connection.id, action.stack)
   const isRemoving = plan.items.some(({ verb }) => verb === 'remove')
   return {

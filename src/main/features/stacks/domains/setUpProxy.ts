@@ -168,7 +168,6 @@ export async function previewProxy(
         : isSame
           ? 'Update Traefik’s options?'
           : 'Change Traefik’s settings?',
-    intro: '',
     consequences: [
       existing === null
         ? consequence(
@@ -209,8 +208,6 @@ export async function previewProxy(
         : []),
     ],
     confirm: existing === null ? 'Set up Traefik' : isSame ? 'Update options' : 'Change settings',
-    destructive: false,
-    typedName: null,
     note:
       existing === null ? 'To undo, remove Traefik.' : isSame || deletesValue(plan) ? '' : 'Can be undone.',
     commands:

@@ -1,6 +1,6 @@
-import type { ActionPreview } from '#shared/state/operation.ts'
 import { type ActionOf, commandLine } from '#shared/actions/index.ts'
 import { isInSwarmRegistry, registryStack } from '#shared/apps/swarmRegistry.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import { versionOfLabel } from '../../secrets/index.ts'
 import { publishedPorts } from '../../services/index.ts'
@@ -17,7 +17,7 @@ export async function stackRemovalPreview(
   action: ActionOf<'stack.remove'>,
   tools: StackActionTools,
   signal: AbortSignal,
-): Promise<Omit<ActionPreview, 'asOf'>> {
+): Promise<PreviewBody> {
   const { stack } = action
   const [removal, state] = await Promise.all([loadRemovalPlan(engine, action, signal), getState()])
   const unsaved = await findUnsavedVariables(state.info?.swarmId ?? '', stack, tools, signal)

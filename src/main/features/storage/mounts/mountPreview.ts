@@ -57,8 +57,6 @@ export async function previewMount(action: MountAction, context: ActionContext):
       service,
     }),
     confirm: `Mount ${name}`,
-    destructive: false,
-    typedName: null,
     note: 'You can undo this by unmounting the volume.',
   }
   await tools.preflight({ services: [toSpecChange(serviceContext.raw, specs[1])] }, context)
@@ -132,8 +130,6 @@ export async function previewUnmount(action: UnmountAction, context: ActionConte
     ],
     commands: commandLine({ ...action, service }),
     confirm: 'Unmount',
-    destructive: false,
-    typedName: null,
     note: 'You can undo this by rolling back the service.',
   }
   await tools.preflight({ services: [toSpecChange(serviceContext.raw, specs[1])] }, context)

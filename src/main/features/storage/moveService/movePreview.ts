@@ -43,8 +43,6 @@ export async function previewMove(
     ...(copy && { copy }),
     movedServices: record.services.map(({ name }) => name),
     confirm: 'Move',
-    destructive: false,
-    typedName: null,
     note: 'To undo, move the service back.',
   }
   const changes = services.map(({ raw, moved }) => ({

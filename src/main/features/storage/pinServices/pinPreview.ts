@@ -71,8 +71,6 @@ export async function previewPins(action: PinAction, context: ActionContext): Pr
       ],
       commands: pins.flatMap(toCommands),
       confirm: `${verb} ${subject}`,
-      destructive: false,
-      typedName: null,
       note: 'This change replaces the previous version that Docker keeps for a rollback.',
     },
   )

@@ -1,9 +1,9 @@
 // Creates a volume on each selected node.
 import { AppError } from '#shared/errors.ts'
 import type { SwarmNode } from '#shared/model/swarm/node.ts'
-import type { ActionPreview } from '#shared/state/operation.ts'
 import { type ActionOf, commandLine } from '#shared/actions/index.ts'
 import { shareAddress, volumeKind } from '#shared/storage/shareOptions.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
 import type { AcceptedAction } from '#core/actions/acceptedAction.ts'
 import type { ActionTools } from '#core/actions/actionTools.ts'
@@ -88,7 +88,7 @@ export async function previewCreate(
   action: CreateVolumeAction,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<Omit<ActionPreview, 'asOf'>> {
+): Promise<PreviewBody> {
   const { name, driver, labels } = action
   const nodes = resolveNodes(state, action.nodes)
   const volumeSpec = { name, driver, labels, options: unmaskSharePassword(action, tools) }
@@ -145,8 +145,6 @@ export async function previewCreate(
     ],
     commands: commandLine(action),
     confirm: `Create ${name}`,
-    destructive: false,
-    typedName: null,
     note: 'You can undo this by removing the volume.',
   }
 }

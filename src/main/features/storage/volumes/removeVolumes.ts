@@ -1,9 +1,9 @@
 // Removes unused volumes from their nodes.
 import { AppError } from '#shared/errors.ts'
 import { overrideFix } from '#shared/fix.ts'
-import type { ActionPreview } from '#shared/state/operation.ts'
 import { type ActionOf, commandLine } from '#shared/actions/index.ts'
 import { volumeKind } from '#shared/storage/shareOptions.ts'
+import type { PreviewBody } from '#core/actions/defineAction.ts'
 import { readServiceMounts, type ServiceMounts } from '../mounts/serviceMounts.ts'
 import type { Engine } from '#core/docker/engine.ts'
 import type { ClusterState } from '#core/state/clusterState.ts'
@@ -168,7 +168,7 @@ export async function previewRemove(
   action: RemoveVolumesAction,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<Omit<ActionPreview, 'asOf'>> {
+): Promise<PreviewBody> {
   const targets = resolveTargets(state, action)
   const mounts = await readServiceMounts(engine, signal)
   const found = await inspectTargets(engine, targets, tools, signal)

@@ -37,9 +37,6 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
         consequence('ok', 'The test services and network will be removed afterward.'),
       ],
       confirm: 'Test overlay',
-      destructive: false,
-      typedName: null,
-      note: null,
     }
   },
   run: async ({ kind, image }, { tools, signal }) => {
