@@ -270,4 +270,10 @@ it('gives copied quiet hours this computer’s time zone, unless they were chang
   await expect
     .poll(async () => (await listChannels(host.client)).map((each) => each.quiet?.timeZone))
     .toEqual([undefined, 'Asia/Thimphu', timeZone, timeZone])
+
+  // The migration runs once, so a later choice of the host's own zone stays.
+  const { id } = (await listChannels(host.client))[2]!
+  await host.client.alerts.setQuietHours({ id, quiet })
+  await window.alerts.addChannel({ ...webhook, target: `${webhook.target}later` })
+  expect((await listChannels(host.client))[2]?.quiet?.timeZone).toBeUndefined()
 })

@@ -16,11 +16,12 @@ import type { Core } from '#core/core.ts'
 import { startPeriodicJob } from '#core/jobs/periodicJob.ts'
 import { storedDocument } from '#core/store/database.ts'
 import { readEndpoint, type AlertStore } from '../../../alerts/index.ts'
-import { digestEndpoint, withTimeZone } from '../../moveAlerts.ts'
+import { digestEndpoint } from '../../moveAlerts.ts'
 import type { HostLink } from '../hostLink.ts'
 import { followHost } from '../hostStreams.ts'
 import { isSentByHost } from './hostDelivery.ts'
 import { isOpen, isSameProblem, mergeAlerts, type MergedAlert } from './mergeAlerts.ts'
+import { migrateQuietHours } from './migrateQuietHours.ts'
 
 const REFRESH_INTERVAL_MS = 30_000
 
@@ -35,6 +36,8 @@ const hostCopy = z.object({
   pairs: z
     .array(z.object({ localId: z.string(), remoteId: z.string(), hasSameUrl: z.boolean() }))
     .default([]),
+  /** True once `migrateQuietHours` has run for this host. */
+  isMigrated: z.boolean().default(false),
   /** By the host's connection ID. */
   alerts: z.record(z.string(), z.array(alert)).default({}),
 })
@@ -167,20 +170,12 @@ export class HostAlerts {
     const settings = await this.#link.use(({ client }) => fetchSettings(client)).catch(() => null)
     if (settings === null) return
     this.#storeSettings(settings)
-    // The next refresh tries again.
-    await this.#addTimeZones().catch(() => {})
-  }
-
-  /** Earlier releases copied quiet hours without their time zone. Hours that were edited on the host are skipped. */
-  async #addTimeZones(): Promise<void> {
-    const { pairs, channels } = this.copy
-    for (const { localId, remoteId: id } of pairs) {
-      const hours = channels.find((each) => each.id === id)?.quiet
-      if (!hours || hours.timeZone !== undefined) continue
-      const local = this.localStore.settings().channels.find((each) => each.id === localId)
-      if (!isDeepStrictEqual(local?.quiet, hours)) continue
-      await this.#link.use(({ client }) => client.alerts.setQuietHours({ id, quiet: withTimeZone(hours) }))
-    }
+    if (this.copy.isMigrated) return
+    // After a failure, the next refresh tries again.
+    await this.#link
+      .use(({ client }) => migrateQuietHours(client, this.copy, this.localStore))
+      .then(() => this.#update({ isMigrated: true }))
+      .catch(() => {})
   }
 
   /** Copies the host's rules and channels, and pairs its channels with the local ones. */
