@@ -9,7 +9,7 @@ import { keychain } from '#testing/appFixture.ts'
 import { eventually } from '#testing/lab/eventually.ts'
 import { connectTestApp } from '#testing/lab/labApp.ts'
 import { clientOf, runToSuccess } from '#testing/storage/volumeMigrationFixture.ts'
-import { listKindsOf } from '#testing/settled/actionCoverage.ts'
+import { listKindsOf } from '#testing/actions/actionTests.ts'
 import { expectSettled } from '#testing/settled/expectSettled.ts'
 import { deployFromWindow, readTemplate } from '#testing/settled/templateFixture.ts'
 

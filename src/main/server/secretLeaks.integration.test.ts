@@ -10,7 +10,8 @@ import { action } from '#shared/actions/index.ts'
 import type { Contract, Method } from '#shared/contract/defineMethod.ts'
 import { contract, type Client } from '#shared/contract/index.ts'
 import { AppError, type ErrorCode } from '#shared/errors.ts'
-import { getActionInputs } from '#testing/access/actionInputs.ts'
+import { readActionSamples } from '#testing/access/actionSamples.ts'
+import { ACTION_TESTS } from '#testing/actions/actionTests.ts'
 import {
   blockOtherServers,
   findTarget,
@@ -168,12 +169,14 @@ async function previewActions(caller: string, client: Client, target: Target): P
     service: 'shop_web',
     changes: [{ field: 'labels', name: 'walk', to: String(seen.length) }],
   })
-  const table = await getActionInputs(app, target)
+  const samples = await readActionSamples(app, target)
   for (const { shape } of action.options) {
     const kind = shape.kind.value
-    expect.soft(Object.keys(table), `Add ${kind} to actionInputs.ts`).toContain(kind)
     await record(caller, `preview of ${kind}`, () =>
-      client.actions.preview({ ...target, action: action.parse({ kind, ...table[kind] }) }),
+      client.actions.preview({
+        ...target,
+        action: action.parse({ kind, ...ACTION_TESTS[kind].input(samples) }),
+      }),
     )
   }
 }
@@ -185,7 +188,7 @@ async function saveHostAddress(caller: string, client: Client, target: Target): 
   const deploy = { kind: 'stack.deployNewest', stack, from } as const
   const rule = { connectionId, name: 'Deploy', on: false, when: NIGHTLY, actions: [deploy] }
   const { id } = await app.admin.automation.add({ ...rule, actions: [{ kind: deploy.kind, stack }] })
-  const inputs = await getActionInputs(app, target)
+  const samples = await readActionSamples(app, target)
   const requests = {
     'stacks.plan': () =>
       client.stacks.plan({
@@ -197,7 +200,7 @@ async function saveHostAddress(caller: string, client: Client, target: Target): 
     'stack.deployNewest': () => runToEnd(client, connectionId, deploy),
     'app.deploy': () =>
       runToEnd(client, connectionId, {
-        ...inputs['app.deploy'],
+        ...ACTION_TESTS['app.deploy'].input(samples),
         kind: 'app.deploy',
         source: from,
         saveDockerfile: true,
@@ -217,7 +220,7 @@ async function saveHostAddress(caller: string, client: Client, target: Target): 
 
 /** Runs the actions that read a saved address or secret. The open streams show them to the other callers. */
 async function runActions(caller: string, client: Client, target: Target): Promise<void> {
-  const inputs = await getActionInputs(app, target)
+  const samples = await readActionSamples(app, target)
   for (const kind of [
     'stack.deployNewest',
     'volume.create',
@@ -226,14 +229,14 @@ async function runActions(caller: string, client: Client, target: Target): Promi
     'image.pull',
   ] as const)
     await record(caller, `run of ${kind}`, () =>
-      runToEnd(client, target.connectionId, action.parse({ kind, ...inputs[kind] })),
+      runToEnd(client, target.connectionId, action.parse({ kind, ...ACTION_TESTS[kind].input(samples) })),
     )
   // Only the start of this action reads the repository, and its simulated build is slow.
   for (const connectionId of [app.appsId, target.connectionId])
     await record(caller, 'run of app.preview', async () => {
       const { id } = await client.actions.run({
         connectionId,
-        action: { kind: 'app.preview', ...inputs['app.preview'] },
+        action: { kind: 'app.preview', ...ACTION_TESTS['app.preview'].input(samples) },
       })
       return client.actions.detach({ operationId: id })
     })

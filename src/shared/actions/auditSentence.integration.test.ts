@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { getActionInputs } from '#testing/access/actionInputs.ts'
+import { readActionSamples } from '#testing/access/actionSamples.ts'
+import { ACTION_TESTS } from '#testing/actions/actionTests.ts'
 import { stub } from '#testing/stub.ts'
 import { action, getActionLabels } from './index.ts'
 import { auditEntry, type AuditEntry } from '../model/audit.ts'
@@ -14,13 +15,13 @@ test('every kind of action has a sentence in the past tense', async () => {
     setup: { list: () => [{ id: 'setup' }] },
     swarm: { details: () => ({}) },
   }
-  const inputs = await getActionInputs(
+  const samples = await readActionSamples(
     stub({ admin, port: 2377 }),
     stub({ stack: 'shop', service: 'web', task: 'web.1', node: 'node1' }),
   )
   for (const { shape } of action.options) {
     const kind = shape.kind.value
-    const input = { kind, ...inputs[kind] }
+    const input = { kind, ...ACTION_TESTS[kind].input(samples) }
     const { target, clause } = getActionLabels(action.safeParse(input).data ?? stub(input))
     const sentence = format(kind, target.name, clause)
     expect.soft(sentence, `Add the verb of ${kind} to auditSentence.ts`).not.toContain(`“${clause}”`)

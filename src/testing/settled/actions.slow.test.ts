@@ -10,7 +10,7 @@ import { connectTestApp, type LabApp } from '../lab/labApp.ts'
 import { labRepository } from '../lab/labRepository.ts'
 import { TestRepository } from '../stacks/repositoryFixture.ts'
 import { clientOf, runToSuccess } from '../storage/volumeMigrationFixture.ts'
-import { listKindsOf, type Scenario } from './actionCoverage.ts'
+import { listKindsOf, type Scenario } from '../actions/actionTests.ts'
 import { expectSettled, type SettledOptions } from './expectSettled.ts'
 import { deployFromWindow, startDemoShop } from './templateFixture.ts'
 
