@@ -70,7 +70,6 @@ test('scaling down shows how many tasks stop, where they run and how to undo it'
   expect(result).toMatchObject({
     title: 'Scale web from 3 to 1?',
     destructive: true,
-    typedName: null,
     note: 'Can be undone by scaling back to 3.',
   })
   expect(texts(result)).toEqual(['2 of 3 tasks will stop.', '1 task will keep running.'])

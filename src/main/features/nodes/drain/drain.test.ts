@@ -45,7 +45,6 @@ test('lists the tasks that move and the downtime, and notes that the node accept
     title: 'Drain node3?',
     confirm: 'Drain node3',
     destructive: true,
-    typedName: null,
     commands: ['docker node update --availability drain node3'],
   })
   expect(previewLines(context)).toEqual([

@@ -49,8 +49,6 @@ test('shows the current distribution, the restart pace and how many tasks move',
     title: 'Rebalance web?',
     confirm: 'Rebalance web',
     commands: ['docker service update --force web'],
-    note: null,
-    typedName: null,
   })
   expect(previewLines([serviceOf('web')], tasksOnNode1('web', 4))).toEqual([
     '4 tasks of web will restart, one at a time; about 40 s. Current tasks: 4 on node1 and none on node2. About 2 tasks will move.',

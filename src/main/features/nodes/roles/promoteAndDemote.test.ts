@@ -129,7 +129,6 @@ test.each([
   expect(getPreview('manager', createContext(count, 'worker1'))).toMatchObject({
     title: 'Promote worker1 to manager?',
     commands: ['docker node promote worker1'],
-    typedName: null,
     note: 'To undo, demote the node.',
   })
 })

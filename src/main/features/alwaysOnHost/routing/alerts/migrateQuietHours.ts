@@ -12,11 +12,16 @@ interface HostChannels {
 }
 
 /** Skips the hours that were edited on the host. */
-export async function migrateQuietHours(client: Client, { channels, pairs }: HostChannels, localStore: AlertStore): Promise<void> {
+export async function migrateQuietHours(
+  client: Client,
+  { channels, pairs }: HostChannels,
+  localStore: AlertStore,
+): Promise<void> {
   for (const { localId, remoteId: id } of pairs) {
     const hours = channels.find((each) => each.id === id)?.quiet
     if (!hours || hours.timeZone !== undefined) continue
     const local = localStore.settings().channels.find((each) => each.id === localId)
-    if (isDeepStrictEqual(local?.quiet, hours)) await client.alerts.setQuietHours({ id, quiet: withTimeZone(hours) })
+    if (isDeepStrictEqual(local?.quiet, hours))
+      await client.alerts.setQuietHours({ id, quiet: withTimeZone(hours) })
   }
 }
