@@ -17,7 +17,7 @@ const context: HandlerContext = {
   caller: { via: 'desktop', user: 'ana' },
 }
 describe.each([
-  ...[5, 10, 21, 23, 24, 26].map((format) => [`format${format}`, format] as const),
+  ...[5, 10, 21, 23, 24, 26, 29].map((format) => [`format${format}`, format] as const),
   ['74f928b8', 26] as const,
 ])('the database %s', (file, format) => {
   const folder = mkdtempSync(join(tmpdir(), 'released-'))
