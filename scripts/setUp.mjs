@@ -32,7 +32,8 @@ const packagesOf = (file) => (existsSync(file) ? JSON.parse(readFileSync(file, '
 async function install(reason) {
   process.stderr.write(`${reason}: running npm ci (a minute or two) …\n`)
   // Hide warnings, which matter only when changing dependencies. Send output to stderr, because stdout may be piped.
-  const args = ['ci', '--include=dev', '--loglevel=error']
+  // `npm install -g` of a Git URL passes its options on to this script.
+  const args = ['ci', '--include=dev', '--global=false', '--loglevel=error']
   const npm = process.env.npm_execpath
   const [command, before] = npm === undefined ? ['npm', []] : [process.execPath, [npm]]
   const code = await new Promise((resolve) => {
