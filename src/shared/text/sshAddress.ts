@@ -51,6 +51,10 @@ export function parseAddress(input: string): ParsedAddress | string {
   return typeof target === 'string' ? target : { ...target, keyPath: null, jump: [] }
 }
 
+/** Returns an error message for a mistyped IPv4 address. Two numbers, such as `0.11`, can be an SSH alias. */
+export const validateIpAddress = (host: string): string | null =>
+  /^\d+\.\d*\.[\d.]*$/.test(host) && !z.regexes.ipv4.test(host) ? `${host} is not a valid IP address.` : null
+
 /** Parses `[ssh://]user@host:port`, with or without brackets around IPv6. Returns an error message if invalid. */
 export function parseTarget(input: string): ParsedHop | string {
   const text = input.replace(/^ssh:\/\//i, '').replace(/\/+$/, '')
@@ -68,7 +72,8 @@ export function parseTarget(input: string): ParsedHop | string {
   const hostProblem = validate(hostName, host)
   if (hostProblem !== null) return hostProblem
   if (/^\d+(\.\d+){3}-[\d.]+$/.test(host)) return 'Enter each address of the range on its own line.'
-  if (/^\d+\.[\d.]+$/.test(host) && !z.regexes.ipv4.test(host)) return `${host} is not a valid IP address.`
+  const ipProblem = validateIpAddress(host)
+  if (ipProblem !== null) return ipProblem
   const port = split[2] === undefined ? null : parsePort(split[2])
   if (typeof port === 'string') return port
   return { host, user, port }

@@ -189,3 +189,37 @@ describe('a saved secret', () => {
     })
   })
 })
+
+describe('a mistyped IP address', () => {
+  const hop = (host: string): HopForm => ({ ...emptyHop(), host, user: 'deploy' })
+  const message = '10.20.0.311 is not a valid IP address.'
+
+  test.each(['10.20.0.311', '10.20.0.311:22', 'root@10.20.0.311'])(
+    'is an error at the field with %s',
+    (host) => {
+      expect(errorsOf(ssh({ target: hop(host), jump: [hop('bastion'), hop(host)] }))).toEqual({
+        'target.host': message,
+        'jump.1.host': message,
+      })
+      expect(errorsOf({ ...emptyForm(), kind: 'tls', tlsHost: host })['tlsHost']).toBe(message)
+    },
+  )
+
+  test.each(['0.11', '311', 'web_1', '10.20.0.11-2222', '10.20.0.311.example.test', 'fe80::1%eth0'])(
+    'is not assumed for %s',
+    (host) => expect(errorsOf(ssh({ target: hop(host) }))).toEqual({}),
+  )
+
+  test('is accepted if the connection was saved with it', () => {
+    const saved: Endpoint = {
+      kind: 'ssh',
+      host: '10.20.11',
+      port: 22,
+      user: 'deploy',
+      auth: { kind: 'auto' },
+      jump: [],
+      socket: '/var/run/docker.sock',
+    }
+    expect(validateConnectionForm(ssh({ target: hop('10.20.11') }), saved)).toHaveProperty('draft')
+  })
+})

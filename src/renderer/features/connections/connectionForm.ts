@@ -1,6 +1,6 @@
 // Converts between the connection form's values and a `ConnectionDraft`, and maps validation errors to fields.
 import { assertNever } from '#shared/errors.ts'
-import { parseAddress, parseTarget, type ParsedHop } from '#shared/text/sshAddress.ts'
+import { parseAddress, parseTarget, validateIpAddress, type ParsedHop } from '#shared/text/sshAddress.ts'
 import {
   connectionDraft,
   SUDO_HOP,
@@ -207,7 +207,7 @@ export function validateConnectionForm(
     readOnly: form.readOnly,
     endpoint: endpointOf(form, existing),
   })
-  const errors: Record<string, string> = {}
+  const errors = validateHosts(form, existing)
   for (const [index, hop] of (form.kind === 'ssh' ? [form.target, ...form.jump] : []).entries())
     if (losesSecret(hop))
       errors[`${index === 0 ? 'target' : `jump.${index - 1}`}.secret`] =
@@ -216,6 +216,26 @@ export function validateConnectionForm(
   for (const issue of parsed.error?.issues ?? [])
     errors[fieldOf(form.kind, issue.path.map(String))] ??= issue.message
   return { errors }
+}
+
+/** The schema accepts a mistyped IP address, because saved connections must stay valid. */
+function validateHosts(form: ConnectionForm, existing?: Endpoint): Record<string, string> {
+  const saved =
+    existing?.kind === 'ssh' ? [existing, ...existing.jump] : existing?.kind === 'tls' ? [existing] : []
+  const hosts =
+    form.kind === 'tls'
+      ? [form.tlsHost]
+      : form.kind === 'ssh'
+        ? [form.target, ...form.jump].map(({ host }) => host)
+        : []
+  const errors: Record<string, string> = {}
+  for (const [index, text] of hosts.entries()) {
+    const host = text.trim().replace(/^(?:tcp|https):\/\//i, '')
+    const problem = /[@:]/.test(host) ? parseAddress(host) : validateIpAddress(host)
+    if (typeof problem !== 'string' || saved.some((each) => each.host === host)) continue
+    errors[form.kind === 'tls' ? 'tlsHost' : index === 0 ? 'target.host' : `jump.${index - 1}.host`] = problem
+  }
+  return errors
 }
 
 const losesSecret = ({ savedFor, ...hop }: HopForm): boolean =>
