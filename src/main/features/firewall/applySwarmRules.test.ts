@@ -45,6 +45,19 @@ it('changes a working firewall only for a manager, an encrypted network or a set
     expect(plan(output, reason)).toEqual([expect.stringContaining('2377'), expect.stringContaining('esp')])
 })
 
+it('uses iptables if a packet is dropped before it reaches ufw or firewalld', () => {
+  const listTools = (output: string) => [...new Set(plan(output).map((command) => command.split(' ')[0]))]
+  const ufw = `=== ufw\nStatus: active\n${recorded('ufw')}`
+  const jump = '[0:0] -A INPUT -j ufw-before-input'
+  const drop = '[0:0] -A INPUT -p udp -m udp --dport 4789 -j DROP'
+  expect(listTools(ufw.replace(jump, `${drop}\n${jump}`))).toEqual(['iptables', 'ufw'])
+  expect(listTools(ufw.replace(jump, `${jump}\n${drop}`))).toEqual(['ufw'])
+
+  const policy = '*filter\n:INPUT DROP [0:0]\n=== end\n'
+  expect(listTools(`=== ufw\nStatus: active\n=== iptables-legacy\n${policy}`)).toEqual(['iptables-legacy'])
+  expect(listTools(`=== firewalld\npublic\n1.3.3\n=== iptables\n${policy}`)).toEqual(['iptables'])
+})
+
 it('never bypasses the port restriction', () => {
   const peer = '192.0.2.7'
   expect(plan(recorded('firewalldRestricted'), { peer })).toEqual(plan(recorded('firewalld'), { peer }))
