@@ -94,6 +94,16 @@ test('a failed deploy includes the services that it names or changed, but no oth
   ])
 })
 
+test('a failed job comes before the failure of its run, which would repeat it in the summary', () => {
+  const run: Problem = { ...failedDeploy, key: 'rule 1', concerns: [{ kind: 'service', id: 'api' }] }
+  const job = down('api', [], { reason: { plain: '', engine: null, final: true } })
+  expect(describeRows([job], { reported: [run] })).toEqual(['degraded: api serviceDegraded + rule 1'])
+  expect(describeRows([job], { reported: [failedDeploy] })).toEqual([
+    'degraded: deploy shop + api serviceDegraded',
+  ])
+  expect(describeRows([down('api')], { reported: [run] })).toEqual(['critical: rule 1 + api serviceDown'])
+})
+
 test('a deploy that failed because of a node joins the row of the node', () => {
   expect(describeRows([down('api', ['drained'])], { reported: [failedDeploy] })).toEqual([
     'critical: drained nodeDraining + deploy shop > api',

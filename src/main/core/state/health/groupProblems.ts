@@ -137,7 +137,10 @@ function mergeFailure(failure: Problem, groups: Groups, rowOfService: Map<Servic
     const own = groups.get(service.id)
     if (own === undefined) continue
     groups.delete(service.id)
-    append(groups, rowId, own)
+    // A failed job is the cause of its run's failure, so it comes first.
+    const isRun = rowId === failure.key && failure.concerns?.some(({ kind }) => kind === 'service')
+    if (isRun === true && service.reason?.final === true) groups.get(rowId)?.unshift(...own)
+    else append(groups, rowId, own)
     rowOfService.set(service, rowId)
   }
 }
