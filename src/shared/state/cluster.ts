@@ -65,6 +65,8 @@ export const healthReason = z.object({
   alternative: z.object({ label: z.string(), action }).optional(),
   /** Set if rejoining the server with the setup wizard can help. `address` is its new address, if known. */
   rejoin: z.object({ address: z.string().nullable() }).optional(),
+  /** Set if the problem is fixed on this volume's page. */
+  volume: z.string().optional(),
   /** The names of the services and nodes that the problem affects, apart from `link`. */
   services: z.array(z.string()).optional(),
   nodes: z.array(z.string()).optional(),

@@ -47,7 +47,7 @@ export interface PlacementRemedy {
     readonly does:
       | ActionInput
       | {
-          readonly open: 'node' | 'stack' | 'service' | 'logs' | 'files' | 'edit' | 'restore'
+          readonly open: 'node' | 'stack' | 'service' | 'logs' | 'files' | 'edit' | 'restore' | 'volume'
           readonly name: string
         }
   }

@@ -13,6 +13,7 @@ export const problem = alert
     action: healthReason.shape.action.optional(),
     alternative: healthReason.shape.alternative,
     rejoin: healthReason.shape.rejoin,
+    volume: healthReason.shape.volume,
     fixes: healthReason.shape.fixes,
     /** When a failed operation started. */
     startedAt: z.string().optional(),

@@ -60,6 +60,7 @@ it.each([
   ['Show fix', [{ kind: 'mountMissing', link, remedy: 'Mount it.' }]],
   ['Show fix', [{ kind: 'shareSplit', remedy: 'Copy the files first.', action: offer('Change location') }]],
   ['Recover', [{ kind: 'quorumLost' }]],
+  ['Show volume', [{ kind: 'serviceDown', link: web, volume: 'team' }]],
 ])('offers only %s as the next step', (label, findings) => {
   renderRow(findings)
   const buttons = screen.getByRole('listitem').querySelectorAll('.mantine-Button-root')

@@ -4,8 +4,9 @@ import { address } from '#api/pageUrls.ts'
 /** The page that explains a problem, and the label of the button that opens it. */
 export function getProblemPage(
   connectionId: string,
-  { kind, link }: Pick<Problem, 'kind' | 'link'>,
+  { kind, link, volume }: Pick<Problem, 'kind' | 'link' | 'volume'>,
 ): { readonly label: string; readonly to: string } | null {
+  if (volume !== undefined) return { label: 'Show volume', to: address.volume(connectionId, volume) }
   if (kind === 'host') return { label: 'Show host', to: address.alwaysOnHost }
   if (kind === 'quorumLost') return { label: 'Recover', to: address.recovery(connectionId) }
   if (kind === 'networkBroken' || kind === 'managerUnreachable')

@@ -131,6 +131,7 @@ type RemedyLink = Extract<PlacementRemedy['button']['does'], { readonly open: st
 
 function hrefOf(connectionId: string, { open, name }: RemedyLink): string {
   if (open === 'node') return address.node(connectionId, name)
+  if (open === 'volume') return address.volume(connectionId, name)
   if (open === 'stack') return address.stack(connectionId, name)
   if (open === 'restore') return `${address.backups(connectionId)}?restore=${encodeURIComponent(name)}`
   if (open === 'edit') return address.editService(connectionId, name)
@@ -192,6 +193,12 @@ function suggestFix(
   const title = 'Fix the cause'
   const detail = finding?.remedy ?? reason?.remedy
   if (detail !== undefined) {
+    if (finding?.volume !== undefined)
+      return {
+        title,
+        detail,
+        button: { label: 'Show volume', does: { open: 'volume', name: finding.volume } },
+      }
     const offer = finding?.action
     return offer && offer.action.kind !== 'service.restart' && offer.action.kind !== 'service.rollback'
       ? { title, detail, button: { label: `${offer.label}…`, does: offer.action } }

@@ -9,11 +9,12 @@ import { memoize } from '#shared/util/memoize.ts'
 import { DAY_MS } from '#shared/util/unitSizes.ts'
 import type { ClusterState } from '../clusterState.ts'
 import type { HealthFinding } from './finding.ts'
+import { isLoginDenied, parseMountFailure } from './mountFailure.ts'
 import { describePressure } from './resourcePressure.ts'
 import { listStaleVolumes, offerRemount } from './shareFindings.ts'
 import { isNodeFault, lacksBuiltImage } from './taskFailure.ts'
 
-type Diagnosis = Partial<Pick<HealthFinding, 'because' | 'remedy' | 'action'>>
+type Diagnosis = Partial<Pick<HealthFinding, 'because' | 'remedy' | 'action' | 'volume'>>
 
 /** Health is computed for every snapshot. In a larger swarm, only a service's page explains its placement. */
 const MAX_PLACEMENT_TASKS = 10_000
@@ -36,7 +37,10 @@ export function diagnoseService(service: Service, state: ClusterState, mayScan: 
         action: { kind: 'service.image', service: name, image, withRegistryAuth: true },
       },
     }
-  if (isNodeFault(reason.taskError ?? reason.engine)) {
+  const error = reason.taskError ?? reason.engine ?? ''
+  // The node's volume holds the password, so a rollback would not change it.
+  if (isLoginDenied(error)) return { volume: parseMountFailure(error)?.volume ?? undefined }
+  if (isNodeFault(error)) {
     // An update stays paused after its tasks have recovered, and a restart finishes it.
     const canResume = service.health === 'paused' && service.running >= service.desired
     return { action: reason.needsRestart || canResume ? offerRestart(name) : null }

@@ -128,6 +128,9 @@ const OWNER_CHANGE_REFUSED = /\bl?ch(?:own|mod)\b.*(?:operation not permitted|pe
 const EXPORT_HELP =
   'Storage ▸ New NFS volume ▸ “No NFS server yet?” has export commands for the current nodes.'
 
+export const isLoginDenied = (error: string): boolean =>
+  error.includes('mount //') && parseMountFailure(error)?.outcome === 'denied'
+
 /** Suggests a fix for a mount error. Returns null if there is no specific advice. */
 export function mountRemedy(error: string): string | null {
   const { outcome, isStale } = parseMountFailure(error) ?? {}
@@ -138,7 +141,7 @@ export function mountRemedy(error: string): string | null {
     return 'Select nocopy for the mount in the service’s settings, or add it in the stack file, as in “data:/data:nocopy”. If the image runs chown, also set the service’s user to the owner of the folder. Or export the share with no_root_squash, which also lets Docker copy the image’s files.'
   if (outcome === 'no-such-export')
     return `Check the path, and that the export allows this node. To create a missing folder, test the share under Storage ▸ New volume.${isNfs ? ` ${EXPORT_HELP}` : ''}`
-  if (outcome === 'denied' && error.includes('mount //'))
+  if (isLoginDenied(error))
     return 'If the password has changed, choose Change location… on the volume’s page, and enter it under Details ▸ Mount options.'
   return outcome === 'denied' && isNfs ? `Add this node to the export. ${EXPORT_HELP}` : null
 }

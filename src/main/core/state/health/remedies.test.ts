@@ -91,6 +91,17 @@ describe('a stale file handle', () => {
   })
 })
 
+it('leads to the volume instead of a rollback if a CIFS share rejects its password', () => {
+  const findMountProblem = (cause: string) =>
+    findProblem({ running: 0, canRollBack: true, update: { ...sampleService().update, state: 'paused' } }, [
+      failed(
+        `failed to mount local volume: mount //files/team:/var/lib/docker/volumes/team/_data, data: addr=files,username=web: ${cause}`,
+      ),
+    ])
+  expect(findMountProblem('permission denied')).toMatchObject({ action: null, volume: 'team' })
+  expect(findMountProblem('no such file or directory')?.action?.action.kind).toBe('service.rollback')
+})
+
 it('offers no CPU limit above a node’s cores', () => {
   const pressures = [{ kind: 'throttled', id: 'web', amount: 50, left: 0 }] as const
   expect(findProblem({ cpuLimit: 1e9 }, [], { pressures })?.action?.action).toMatchObject({
