@@ -30,6 +30,20 @@ it('does not wait for other advice', async () => {
   expect(screen.queryByRole('checkbox')).toBeNull()
 })
 
+it('shows a risk once, although the plan also lists it as a finding', async () => {
+  const text = 'The tasks of web cannot start.'
+  const consequences = [text, 'The port is open.'].map(
+    (each) => ({ tone: 'bad', text: each, detail: '' }) as const,
+  )
+  renderCluster(<ActionForm connectionId="c1" actions={actions} confirm="Loading" onClose={vi.fn()} />, {
+    answers: {
+      'actions.preview': () => preview({ consequences, outageRisks: [{ service: 'web', text, detail: '' }] }),
+    },
+  })
+  expect(await screen.findByText('The port is open.')).toBeVisible()
+  expect(screen.getAllByText(text)).toHaveLength(1)
+})
+
 function showUpdate(...current: string[]) {
   const updates = ['a', 'b', 'c'].map((service) => ({ kind: 'service.image', service, image: 'x' }) as const)
   const started: string[] = []

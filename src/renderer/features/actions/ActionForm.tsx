@@ -213,6 +213,10 @@ function PreviewedForm(props: ActionFormProps) {
     </>
   )
   const note = isLater ? null : (preview?.note ?? null)
+  // A stack's plan also lists each risk as a finding.
+  const consequences = (preview?.consequences ?? []).filter(
+    ({ text }) => !consent.risks.some((risk) => risk.text === text),
+  )
   // Fields normally appear above the list of consequences. A form with a consent checkbox (`isConsentMissing`)
   // shows its fields below that list.
   const isFieldsFirst = hasField && props.isConsentMissing === undefined
@@ -233,7 +237,7 @@ function PreviewedForm(props: ActionFormProps) {
       intro={isAutoscaling ? undefined : preview?.intro}
       services={actions.length === 1 && first?.kind === 'service.image' ? [] : (preview?.services ?? [])}
       changed={preview?.settings?.changed ?? []}
-      consequences={isAutoscaling ? [] : [...(preview?.consequences ?? []), ...toNotes(note)]}
+      consequences={isAutoscaling ? [] : [...consequences, ...toNotes(note)]}
       commands={isAutoscaling ? [] : (preview?.commands ?? [])}
       typedName={isEditing ? null : (preview?.typedName ?? null)}
       note={isEditing ? 'Nothing changes until you save the rule.' : null}
