@@ -62,6 +62,9 @@ export function FieldList({ label, path, children }: FieldListProps) {
   )
 }
 
+/** A conflict blocks the update, so its choice must be in view. */
+const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: 'nearest' })
+
 export function PreviousValue({
   label,
   mark: change,
@@ -79,7 +82,7 @@ export function PreviousValue({
         </ActionIcon>
       </span>
       {conflict !== null && (
-        <div className={classes.conflict} role="alert">
+        <div className={classes.conflict} role="alert" ref={reveal}>
           <span>
             Someone else changed this to <code>{conflict.theirs}</code> while you were editing.
           </span>

@@ -1,7 +1,7 @@
 import { fireEvent, screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { Navigate, Route, Routes } from 'react-router'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { connection, service } from '#testing/renderer/apiFixtures.ts'
 import { operation } from '#testing/renderer/clusterFixtures.ts'
 import { fakeDrafts } from '#testing/renderer/fakeDrafts.ts'
@@ -58,12 +58,15 @@ it('restores a draft on top of newer settings, and asks about a setting that bot
   await waitFor(() => expect(drafts.get(key)).not.toBeNull())
   before.unmount()
 
+  const scroll = vi.spyOn(Element.prototype, 'scrollIntoView')
   const after = open('web:theirs', 5)
   expect(await screen.findByText('Your draft was restored.')).toBeVisible()
   expect(screen.getByLabelText('Image', { selector: 'input' })).toHaveValue('web:mine')
   expect(screen.getByLabelText('Replicas', { selector: 'input' })).toHaveValue('5')
   await userEvent.click(screen.getByText('Update shop_web'))
   expect(after.inputsOf('actions.run')).toEqual([])
+  const choice = screen.getByText('Keep mine').closest('[role=alert]')
+  expect(scroll.mock.contexts.filter((each) => each === choice)).toHaveLength(1)
   await userEvent.click(screen.getByText('Keep mine'))
   await userEvent.click(screen.getByText('Update shop_web'))
   expect(after.inputsOf('actions.run')).toMatchObject([
