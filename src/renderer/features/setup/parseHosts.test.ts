@@ -234,6 +234,10 @@ describe('a pasted table', () => {
     ))
 
   it.each([
+    ['oven,manager', 'looks like a role'],
+    ['oven\tWorker', 'looks like a role'],
+    ['"worker1";"worker"', 'looks like a role'],
+    ['10.20.0.11, manager', 'looks like a role'],
     ['oven,10.20.0.11', 'mixes names and IP addresses'],
     ['Name,Public IP,Private IP\noven,10.20.0.11,10.30.0.11', 'Public IP, Private IP'],
     ['Name,IP\noven,', 'no address'],
@@ -246,6 +250,9 @@ describe('a pasted table', () => {
   it.each([
     ['server\nworker1', 2],
     ['a,b\nc,d', 4],
+    ['manager,worker', 2],
+    ['manager,node1', 2],
+    ['oven,worker1', 2],
     ['10.20.0.11,10.20.0.12\n10.20.0.13,10.20.0.14', 4],
     ['# host, old\na,b\n10.20.0.11.example.test', 3],
     ['ssh -J a,b.test c\nssh -J a,b.test d', 2],

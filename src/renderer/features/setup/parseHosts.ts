@@ -70,6 +70,14 @@ function parseLine(content: string): readonly (ParsedHost | string)[] {
     .split(/[,;]/)
     .map((each) => each.trim().replace(/^(["'])(.*)\1$/, '$2'))
     .filter((each) => each !== '')
+  const [, name = '', role] =
+    /^([^,;\t]+)[,;\t] *"?(manager|master|worker)"?(?:[,;\t]|$)/i.exec(content) ?? []
+  // In `manager1,worker`, both are servers.
+  const nameRole = /manager|master|worker/i.exec(name)?.[0] ?? role
+  if (role !== undefined && nameRole?.toLowerCase() === role.toLowerCase())
+    return [
+      `“${role}” looks like a role. Enter only one server per line, and choose the roles on the next page.`,
+    ]
   if (entries.some(isIpLike) && !entries.every((each) => isIpLike(each) || /[@.:]/.test(each)))
     return ['This line mixes names and IP addresses. Enter each server once, on its own line.']
   return entries.map((each) =>
