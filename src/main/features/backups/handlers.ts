@@ -169,7 +169,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Omit<Handlers['backups
         },
         { ...caller, ruleId },
       )
-      const tools = { ...deps.tools(connection), caller: { ...caller, ruleId }, copies: ruleBackups }
+      const tools = { ...deps.tools(connection), caller: { ...caller, ruleId }, storedBackups: ruleBackups }
       return previewRetention(action, { engine, tools, signal }, runsAt)
     },
     acceptSize: async ({ connectionId, dataId }, { signal, caller }) => {
