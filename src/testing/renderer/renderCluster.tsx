@@ -9,6 +9,7 @@ import { desktopContract } from '#shared/contract/desktop.ts'
 import { contract } from '#shared/contract/index.ts'
 import type { Operation } from '#shared/state/operation.ts'
 import { buildTypedClient } from '#shared/rpc/dispatch.ts'
+import { createTestApi } from './testApi.ts'
 import { ApiProvider } from '#api/ApiProvider.tsx'
 import { applyClusterChanges, emptySnapshot } from '#api/applyClusterChanges.ts'
 import { ClusterContext } from '#api/clusterHooks.ts'
@@ -16,9 +17,7 @@ import type { ClusterSnapshot, ClusterStore } from '#api/clusterStore.ts'
 import { DesktopContext } from '#api/desktop.ts'
 import { change, connection, health, node } from './apiFixtures.ts'
 import { fakeDrafts } from './fakeDrafts.ts'
-import { createLiveApi } from '#api/liveApi.ts'
 import { liveValue } from '#api/liveValue.ts'
-import type { TransportStatus } from '#api/transportStatus.ts'
 import { ConnectionDialogs } from '../../renderer/features/connections/ConnectionDialogs.tsx'
 import { cssVariablesResolver } from '../../renderer/theme/cssVariables.ts'
 import { theme } from '../../renderer/theme/theme.ts'
@@ -167,7 +166,7 @@ export function renderCluster(
       },
     },
   )
-  const api = createLiveApi(client, liveValue<TransportStatus>({ state: 'open' }), noop)
+  const api = createTestApi(client)
   const desktop = isDesktop ? { client: client.desktop, transportStatus: api.transportStatus } : null
   let path = ''
   const wrap = (inner: ReactNode) => (

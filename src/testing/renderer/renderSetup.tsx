@@ -5,10 +5,8 @@ import { Notifications, notifications } from '@mantine/notifications'
 import { render } from '@testing-library/react'
 import { MemoryRouter, Route, Routes, useLocation } from 'react-router'
 import type { Setup } from '#shared/model/setup/setup.ts'
+import { createTestApi } from './testApi.ts'
 import { ApiProvider } from '#api/ApiProvider.tsx'
-import { createLiveApi } from '#api/liveApi.ts'
-import { liveValue } from '#api/liveValue.ts'
-import type { TransportStatus } from '#api/transportStatus.ts'
 import { cssVariablesResolver } from '../../renderer/theme/cssVariables.ts'
 import { theme } from '../../renderer/theme/theme.ts'
 import { ConnectionDialogs } from '../../renderer/features/connections/ConnectionDialogs.tsx'
@@ -23,8 +21,7 @@ export interface RenderedSetup extends FakeSetupBackend {
 export function renderSetup(initial: Setup, step = '', handlers: FakeHandlers = {}): RenderedSetup {
   notifications.clean()
   const backend = createFakeSetupBackend(initial, handlers)
-  const noop = (): void => {}
-  const api = createLiveApi(backend.client, liveValue<TransportStatus>({ state: 'open' }), noop)
+  const api = createTestApi(backend.client)
   let path = ''
   render(
     <MantineProvider theme={theme} cssVariablesResolver={cssVariablesResolver} env="test">

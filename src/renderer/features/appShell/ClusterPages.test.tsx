@@ -5,15 +5,14 @@ import { contract } from '#shared/contract/index.ts'
 import { AppError, type ErrorCode } from '#shared/errors.ts'
 import { sampleNode } from '#testing/shared/samples.ts'
 import { buildTypedClient } from '#shared/rpc/dispatch.ts'
+import { createTestApi } from '#testing/renderer/testApi.ts'
 import { ApiProvider } from '#api/ApiProvider.tsx'
 import { emptySnapshot } from '#api/applyClusterChanges.ts'
 import { ClusterContext } from '#api/clusterHooks.ts'
 import type { ClusterSnapshot, ClusterStore } from '#api/clusterStore.ts'
 import { address } from '#api/pageUrls.ts'
 import { connection } from '#testing/renderer/apiFixtures.ts'
-import { createLiveApi } from '#api/liveApi.ts'
 import { liveValue } from '#api/liveValue.ts'
-import type { TransportStatus } from '#api/transportStatus.ts'
 import { renderPage } from '#testing/renderer/renderPage.tsx'
 import { ConnectionDialogs } from '../connections/ConnectionDialogs.tsx'
 import { ClusterPages } from './ClusterPages.tsx'
@@ -55,7 +54,7 @@ function show(
     restart: noop,
     close: noop,
   }
-  const api = createLiveApi(pendingClient, liveValue<TransportStatus>({ state: 'open' }), noop)
+  const api = createTestApi(pendingClient)
   renderPage(
     <ApiProvider api={api}>
       <ConnectionDialogs>

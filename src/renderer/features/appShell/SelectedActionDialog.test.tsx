@@ -7,11 +7,9 @@ import type { Client } from '#shared/contract/index.ts'
 import { AppError } from '#shared/errors.ts'
 import type { ActionInput } from '#shared/actions/index.ts'
 import type { ActionPreview } from '#shared/state/operation.ts'
+import { createTestApi } from '#testing/renderer/testApi.ts'
 import { ApiProvider } from '#api/ApiProvider.tsx'
 import { change, connection, service } from '#testing/renderer/apiFixtures.ts'
-import { createLiveApi } from '#api/liveApi.ts'
-import { liveValue } from '#api/liveValue.ts'
-import type { TransportStatus } from '#api/transportStatus.ts'
 import { connected } from '#testing/renderer/renderCluster.tsx'
 import { SelectedActionDialog } from './SelectedActionDialog.tsx'
 
@@ -61,12 +59,11 @@ function open(
     cluster: { watch: responses.snapshot },
     actions: { watch: neverYields, preview: previewMock, run },
   } as unknown as Client
-  const transport = liveValue<TransportStatus>({ state: 'open' })
   const onClose = vi.fn()
   const onTitle = vi.fn()
   render(
     <MantineProvider env="test">
-      <ApiProvider api={createLiveApi(client, transport, () => {})}>
+      <ApiProvider api={createTestApi(client)}>
         <SelectedActionDialog connectionId="c1" actions={actions} onClose={onClose} onTitle={onTitle} />
       </ApiProvider>
     </MantineProvider>,

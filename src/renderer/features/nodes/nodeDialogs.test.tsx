@@ -9,12 +9,10 @@ import { AppError } from '#shared/errors.ts'
 import type { ActionInput } from '#shared/actions/index.ts'
 import type { ActionPreview, Operation } from '#shared/state/operation.ts'
 import type { ClusterChange, ConnectionSummary } from '#shared/state/cluster.ts'
+import { createTestApi } from '#testing/renderer/testApi.ts'
 import { ApiProvider } from '#api/ApiProvider.tsx'
 import { change, connection, node, service, task } from '#testing/renderer/apiFixtures.ts'
 import { sampleOperation } from '#testing/shared/samples.ts'
-import { createLiveApi } from '#api/liveApi.ts'
-import { liveValue } from '#api/liveValue.ts'
-import type { TransportStatus } from '#api/transportStatus.ts'
 import { ActionDialog } from '../actions/useActionDialog.tsx'
 import { DialogProvider } from '../appShell/DialogProvider.tsx'
 
@@ -79,7 +77,7 @@ function open(
   notifications.clean()
   const onClose = vi.fn()
   const onTitle = vi.fn()
-  const api = createLiveApi(client, liveValue<TransportStatus>({ state: 'open' }), () => {})
+  const api = createTestApi(client)
   render(
     <MantineProvider env="test">
       <ApiProvider api={api}>

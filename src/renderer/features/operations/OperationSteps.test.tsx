@@ -6,11 +6,9 @@ import { expect, test, vi } from 'vitest'
 import type { Client } from '#shared/contract/index.ts'
 import { AppError } from '#shared/errors.ts'
 import type { Operation } from '#shared/state/operation.ts'
+import { createTestApi } from '#testing/renderer/testApi.ts'
 import { sampleOperation } from '#testing/shared/samples.ts'
 import { ApiProvider } from '#api/ApiProvider.tsx'
-import { createLiveApi } from '#api/liveApi.ts'
-import { liveValue } from '#api/liveValue.ts'
-import type { TransportStatus } from '#api/transportStatus.ts'
 import { OperationList } from './OperationList.tsx'
 
 const operation = (overrides: Partial<Operation> = {}): Operation =>
@@ -43,7 +41,7 @@ function show(shown: Operation, detach: () => Promise<unknown> = () => Promise.r
     connections: { watch: neverYields },
     actions: { watch: neverYields, detach: stop },
   } as unknown as Client
-  const api = createLiveApi(client, liveValue<TransportStatus>({ state: 'open' }), () => {})
+  const api = createTestApi(client)
   render(
     <MantineProvider env="test">
       <ApiProvider api={api}>

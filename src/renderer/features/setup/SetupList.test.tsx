@@ -7,10 +7,8 @@ import { render } from '@testing-library/react'
 import { contract } from '#shared/contract/index.ts'
 import type { SetupSummary } from '#shared/model/setup/setup.ts'
 import { buildTypedClient } from '#shared/rpc/dispatch.ts'
+import { createTestApi } from '#testing/renderer/testApi.ts'
 import { ApiProvider } from '#api/ApiProvider.tsx'
-import { createLiveApi } from '#api/liveApi.ts'
-import { liveValue } from '#api/liveValue.ts'
-import type { TransportStatus } from '#api/transportStatus.ts'
 import { SetupList } from './SetupList.tsx'
 
 const summary = (overrides: Partial<SetupSummary>): SetupSummary => ({
@@ -37,7 +35,7 @@ function renderList(first: readonly SetupSummary[]) {
     },
     listen: () => ({ [Symbol.asyncIterator]: () => ({ next: () => new Promise<never>(() => {}) }) }),
   })
-  const api = createLiveApi(client, liveValue<TransportStatus>({ state: 'open' }), () => {})
+  const api = createTestApi(client)
   render(
     <MantineProvider env="test">
       <ApiProvider api={api}>

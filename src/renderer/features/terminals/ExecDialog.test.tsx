@@ -5,10 +5,8 @@ import userEvent from '@testing-library/user-event'
 import { afterEach, expect, it, vi } from 'vitest'
 import type { ActionInput } from '#shared/actions/index.ts'
 import type { Client } from '#shared/contract/index.ts'
+import { createTestApi } from '#testing/renderer/testApi.ts'
 import { ApiProvider } from '#api/ApiProvider.tsx'
-import { createLiveApi } from '#api/liveApi.ts'
-import { liveValue } from '#api/liveValue.ts'
-import type { TransportStatus } from '#api/transportStatus.ts'
 import { SelectedActionDialog } from '../appShell/SelectedActionDialog.tsx'
 
 afterEach(cleanup)
@@ -43,7 +41,7 @@ function open(action: ActionInput) {
   } as unknown as Client
   render(
     <MantineProvider env="test">
-      <ApiProvider api={createLiveApi(client, liveValue<TransportStatus>({ state: 'open' }), () => {})}>
+      <ApiProvider api={createTestApi(client)}>
         <SelectedActionDialog connectionId="c1" actions={[action]} onClose={() => {}} onTitle={() => {}} />
       </ApiProvider>
     </MantineProvider>,
