@@ -4,6 +4,7 @@ import net from 'node:net'
 import { once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { duplexPair } from 'node:stream'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { createImageRegistry, type ImageRegistry } from './imageRegistry.ts'
 
@@ -87,4 +88,13 @@ it('keeps an upload when another process opens the same folder', async () => {
   await createImageRegistry(folder)
   const finished = await request(`${location}?digest=${digestOf('layer')}`, { method: 'PUT', body: 'er' })
   expect(finished.status).toBe(201)
+})
+
+it('leaves the `server` field of an SSH channel unchanged, because ssh2 reads it when the channel closes', async () => {
+  const [channel, node] = duplexPair()
+  registry.serve(Object.assign(channel, { server: false }))
+  node.write('GET /v2/ HTTP/1.1\r\nHost: a\r\n\r\n')
+  expect(String(await once(node, 'data'))).toContain('HTTP/1.1 401')
+  expect(channel).toHaveProperty('server', false)
+  channel.destroy()
 })

@@ -6,7 +6,7 @@ import { createReadStream, createWriteStream, existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { join } from 'node:path'
-import type { Duplex } from 'node:stream'
+import { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { z } from 'zod'
 import { DAY_MS } from '#shared/util/unitSizes.ts'
@@ -209,7 +209,9 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
 
   return {
     login,
-    serve: (socket, isSkipped) => {
+    serve: (channel, isSkipped) => {
+      // The HTTP server sets `server` on its socket. ssh2 would then take the channel for an SSH server's, and throw.
+      const socket = Duplex.from({ readable: channel, writable: channel })
       if (isSkipped !== undefined) skippedBlobs.set(socket, isSkipped)
       server.emit('connection', socket)
     },
