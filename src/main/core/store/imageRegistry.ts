@@ -211,6 +211,7 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
     login,
     serve: (channel, isSkipped) => {
       // The HTTP server sets `server` on its socket. ssh2 would then take the channel for an SSH server's, and throw.
+      // @ts-expect-error Node.js accepts a pair of its own streams, but its types list only web streams.
       const socket = Duplex.from({ readable: channel, writable: channel })
       if (isSkipped !== undefined) skippedBlobs.set(socket, isSkipped)
       server.emit('connection', socket)
