@@ -6,10 +6,11 @@ import { createReadStream, createWriteStream, existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { join } from 'node:path'
-import { Duplex } from 'node:stream'
+import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { z } from 'zod'
 import { DAY_MS } from '#shared/util/unitSizes.ts'
+import { toSocket } from '../ssh/toSocket.ts'
 import { tryParseJson } from '../platform/tryParseJson.ts'
 
 export interface ImageRegistry {
@@ -210,9 +211,7 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
   return {
     login,
     serve: (channel, isSkipped) => {
-      // The HTTP server sets `server` on its socket. ssh2 would then take the channel for an SSH server's, and throw.
-      // @ts-expect-error Node.js accepts a pair of its own streams, but its types list only web streams.
-      const socket = Duplex.from({ readable: channel, writable: channel })
+      const socket = toSocket(channel)
       if (isSkipped !== undefined) skippedBlobs.set(socket, isSkipped)
       server.emit('connection', socket)
     },

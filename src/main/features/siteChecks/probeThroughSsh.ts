@@ -1,10 +1,11 @@
 // Sends an HTTP request through the SSH connection to a manager, because sites behind a bastion may be
 // unreachable from this computer.
 import { isIP } from 'node:net'
-import { duplexPair, type Duplex } from 'node:stream'
+import type { Duplex } from 'node:stream'
 import { z } from 'zod'
 import { shellLine } from '#shared/text/shellQuote.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
+import { toSocket } from '#core/ssh/toSocket.ts'
 import { bareHost } from '#core/dockerEndpoints/endpoint.ts'
 import type { Host } from '#core/hosts/host.ts'
 import { hasResponded, probeSite, resolveLocally, type ProbeOptions, type ProbeResult } from './probeSite.ts'
@@ -57,16 +58,4 @@ export async function probeThroughSsh(
   // visitors can.
   const direct = await probeSite(url, options, signal)
   return hasResponded(direct) ? direct : result
-}
-
-/**
- * Wraps an SSH channel in a stream that closes immediately on a timeout. Destroying the channel directly
- * would wait for the remote side.
- */
-function toSocket(channel: Duplex): Duplex {
-  const [socket, peer] = duplexPair()
-  peer.on('error', () => socket.destroy())
-  channel.on('error', () => socket.destroy())
-  channel.pipe(peer).pipe(channel)
-  return socket.once('close', () => channel.unpipe(peer).resume().destroy())
 }
