@@ -7,8 +7,6 @@ import type { CreateObjectAction } from './createSecretOrConfig.ts'
 import { nameTakenError } from './secretAndConfigRequests.ts'
 import { assertUnused } from './removeSecretsOrConfigs.ts'
 
-const nonDestructive = { destructive: false, typedName: null, note: null }
-
 /** Throws AppError `object.name` if the name is taken. */
 export function createObjectPreview(action: CreateObjectAction, all: readonly SwarmObject[]): PreviewBody {
   const kind: ObjectKind = action.kind === 'secret.create' ? 'secret' : 'config'
@@ -48,7 +46,6 @@ export function createObjectPreview(action: CreateObjectAction, all: readonly Sw
             ),
     ],
     confirm: `Create ${kind}`,
-    ...nonDestructive,
     note:
       driver === undefined
         ? `The value cannot be changed later. To use a new value, rotate the ${kind}.`
@@ -75,7 +72,6 @@ export function labelObjectPreview(
       'The value will not change and no containers will restart. The Docker CLI has no equivalent command.',
     consequences: changes.length === 0 ? [consequence('idle', 'Nothing will change.')] : changes,
     confirm: `Change labels of ${object.name}`,
-    ...nonDestructive,
   }
 }
 

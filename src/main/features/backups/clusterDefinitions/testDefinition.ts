@@ -119,7 +119,6 @@ export const testDefinition = defineAction<'backup.testDefinition', BackupTools>
     if (plan === null)
       return {
         ...common,
-        intro: '',
         consequences: [
           consequence('bad', damagedError().message, 'The test will mark this backup as incomplete.'),
         ],

@@ -32,7 +32,7 @@ export async function autolockPreview(
   }
   if (isUnchanged) {
     const consequences = [consequence('idle', 'Nothing will change.', `Autolock is already ${state}.`)]
-    return { ...common, consequences, destructive: false, note: null }
+    return { ...common, consequences }
   }
   const isSaved = unlockKeys.current(swarm.ID) !== null
   const unreachable = on ? [] : unreachableManagers(await listNodes(engine, signal))
@@ -76,7 +76,6 @@ export async function autolockPreview(
           consequence('ok', 'Managers will rejoin automatically after Docker restarts.'),
           ...keyConsequencesWhenOff(isSaved, unreachable),
         ],
-    destructive: false,
     note: on
       ? 'Can be undone at any time.'
       : 'You can turn autolock on again at any time, which creates a new key.',
