@@ -58,7 +58,7 @@ export async function openCoreBase(deps: AppDeps, select?: (store: Store) => Pro
   const earlyConnections = new Map<string, EngineConnection>()
   const connectTo = await select?.(store)
   const { id, endpoint } = store.connections.list().find((saved) => saved.id === connectTo) ?? {}
-  // While the keyring is locked, the password is missing, and nothing here would retry after the unlock.
+  // Do not connect early if the keyring is locked (`lateSecrets`): the login would fail, and is not retried.
   if (id && endpoint?.kind === 'ssh' && !store.connections.disconnected().includes(id) && !deps.lateSecrets) {
     const secrets = store.secrets.forEndpoint(id, endpoint)
     const connectedBefore = store.swarms.get(id) !== null

@@ -1,4 +1,4 @@
-// A service's spec in the format of Docker's API. The type has no index signature, so reading a misspelled
+// A service's spec in the format of Docker's API, and its most used fields. The type has no index signature, so a misspelled
 // field does not compile. It validates and removes nothing: a spec keeps the fields that are not listed here.
 
 /** Docker omits empty fields, or sends null for them. */

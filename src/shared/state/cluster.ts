@@ -65,7 +65,7 @@ export const healthReason = z.object({
   alternative: z.object({ label: z.string(), action }).optional(),
   /** Set if rejoining the server with the setup wizard can help. `address` is its new address, if known. */
   rejoin: z.object({ address: z.string().nullable() }).optional(),
-  /** Set if the problem is fixed on this volume's page. */
+  /** The name of the volume on whose page the user can fix the problem. */
   volume: z.string().optional(),
   /** The names of the services and nodes that the problem affects, apart from `link`. */
   services: z.array(z.string()).optional(),

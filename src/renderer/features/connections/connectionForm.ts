@@ -218,7 +218,7 @@ export function validateConnectionForm(
   return { errors }
 }
 
-/** The schema accepts a mistyped IP address, because saved connections must stay valid. */
+/** Reports mistyped IP addresses. This check is not in the schema, which must still accept saved connections. */
 function validateHosts(form: ConnectionForm, existing?: Endpoint): Record<string, string> {
   const saved =
     existing?.kind === 'ssh' ? [existing, ...existing.jump] : existing?.kind === 'tls' ? [existing] : []

@@ -283,7 +283,8 @@ export class SwarmHistory implements SharedHistory {
     try {
       const prefixes = [RECORD_PREFIX + key, VALUES_PREFIX + key, LOCK_PREFIX + key, DISABLED_NAME]
       const list = () => listInternalConfigs(engine, prefixes, signal)
-      // Runs together with the cluster's first read. If it fails, it is repeated after that read, which has the better error.
+      // List the configs while the cluster state loads, to save a round trip. After a failure, wait for the state
+      // and list them again, because loading the state reports a connection problem more clearly.
       const early = feed.fresh ? null : list().catch(() => null)
       const swarmId = (await feed.partiallySynced(signal)).info?.swarmId ?? ''
       const configs = (await early) ?? (await list())

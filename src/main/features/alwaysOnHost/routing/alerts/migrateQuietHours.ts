@@ -1,5 +1,5 @@
-// Earlier releases copied quiet hours to the host without their time zone. Only this computer knows the zone,
-// so the host's store cannot migrate them.
+// Earlier releases copied quiet hours to the host without their time zone. The host does not know the user's
+// zone, so the desktop app adds it, instead of a database migration on the host.
 import { isDeepStrictEqual } from 'node:util'
 import type { Client } from '#shared/contract/index.ts'
 import type { AlertChannel } from '#shared/state/alert.ts'
