@@ -10,7 +10,7 @@ import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { z } from 'zod'
 import { DAY_MS } from '#shared/util/unitSizes.ts'
-import { toSocket } from '../ssh/toSocket.ts'
+import { toSocket } from '../platform/toSocket.ts'
 import { tryParseJson } from '../platform/tryParseJson.ts'
 
 export interface ImageRegistry {

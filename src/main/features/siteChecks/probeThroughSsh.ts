@@ -5,9 +5,9 @@ import type { Duplex } from 'node:stream'
 import { z } from 'zod'
 import { shellLine } from '#shared/text/shellQuote.ts'
 import { withTimeout } from '#shared/util/withTimeout.ts'
-import { toSocket } from '#core/ssh/toSocket.ts'
 import { bareHost } from '#core/dockerEndpoints/endpoint.ts'
 import type { Host } from '#core/hosts/host.ts'
+import { toSocket } from '#core/platform/toSocket.ts'
 import { hasResponded, probeSite, resolveLocally, type ProbeOptions, type ProbeResult } from './probeSite.ts'
 
 const LOOKUP_TIMEOUT_MS = 4000
