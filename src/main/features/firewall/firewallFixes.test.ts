@@ -39,6 +39,7 @@ it('moves the user’s allow rule in front of a broader deny rule, without taggi
 
 it.each([
   'deny 4789/udp',
+  'allow from 10.0.0.11 to any port 4789 proto udp\nufw deny 4789/udp',
   'deny from 10.0.0.110 to any port 4789 proto udp',
   'deny from 10.0.0.11 to any port 4789,7946 proto udp',
   'deny in on eth0 from 10.0.0.11 to any port 4789 proto udp',

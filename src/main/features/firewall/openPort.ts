@@ -48,17 +48,20 @@ export function getOpenPortCommands(openings: readonly PortOpening[], ufwRules =
   return { commands: merge('commands'), undo: merge('undo'), replaced: merge('replaced') }
 }
 
+/** Ignores an allow rule that precedes every deny rule, because it is already in effect. */
 function findUfwRule(ufwRules: string, { direction, peer, proto }: PortOpening, ports: readonly number[]) {
   const port = proto === 'esp' ? '' : ` port ${ports.toSorted((a, b) => a - b).join()}`
   const route = direction === 'in' ? `from ${peer}${port && ' to any'}` : `out to ${peer}`
-  const lines = ufwRules.matchAll(/^ufw ((allow|limit|deny|reject) (.+?))(?: comment '(.*)')?$/gm)
-  const [, rule, action, , comment] =
-    [...lines].find(
-      ([, , , match]) => match?.replace(/log(-all)? /, '') === `${route}${port} proto ${proto}`,
-    ) ?? []
-  return rule === undefined
-    ? undefined
-    : { rule, comment, isDenied: action === 'deny' || action === 'reject' }
+  const rules = [...ufwRules.matchAll(/^ufw ((allow|limit|deny|reject) (.+?))(?: comment '(.*)')?$/gm)].map(
+    ([, rule = '', action, match = '', comment]) => ({
+      rule,
+      comment,
+      isDenied: action === 'deny' || action === 'reject',
+      isSame: match.replace(/log(-all)? /, '') === `${route}${port} proto ${proto}`,
+    }),
+  )
+  const firstDenied = rules.findIndex(({ isDenied }) => isDenied)
+  return firstDenied === -1 ? undefined : rules.slice(firstDenied).find(({ isSame }) => isSame)
 }
 
 /** For a user to run on a server. The rules are tagged, so Swarmdeck deletes them when it removes a node. */
