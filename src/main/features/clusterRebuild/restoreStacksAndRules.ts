@@ -109,8 +109,8 @@ export async function restoreRevisions(
   }
   const variables = getSavedVariables(current, stacks.variables)
   if (
-    stableStringify([current.document.source, variables]) ===
-    stableStringify([latest.document.source, latest.variables])
+    stableStringify([current.document.source, current.document.images, variables]) ===
+    stableStringify([latest.document.source, latest.document.images, latest.variables])
   )
     return
   await importRevisions(stacks, swarmId, [

@@ -1,21 +1,8 @@
 import { expect, test } from 'vitest'
-import { keychain } from '#testing/appFixture.ts'
-import { openMemoryDatabase } from '#core/store/database.ts'
-import { Secrets } from '#core/store/secrets.ts'
 import { importRevisions } from './revisionImportExport.ts'
+import { createStackStores } from '#testing/stacks/stackStores.ts'
 import { revisionFixture } from '#testing/stacks/revisionFixture.ts'
-import { revisionTable } from './revisionTable.ts'
-import { createFingerprintStore, createVariableStore } from './variableStore.ts'
 
-function createStores() {
-  const database = openMemoryDatabase()
-  const secrets = new Secrets(database, keychain, () => {})
-  return {
-    revisions: revisionTable(database),
-    variables: createVariableStore(secrets),
-    marks: createFingerprintStore(secrets),
-  }
-}
 const source = {
   files: [{ path: 'a.yml', text: '', encoding: 'utf8' as const }],
   compose: ['a.yml'],
@@ -29,7 +16,7 @@ function exportedRevision(number: number, year: number) {
 }
 
 test('imports each revision once, with its number, variables and fingerprints', async () => {
-  const stacks = createStores()
+  const stacks = createStackStores()
   const all = [exportedRevision(7, 2001), exportedRevision(8, 2002)]
   expect([await importRevisions(stacks, 'swarm', all), await importRevisions(stacks, 'swarm', all)]).toEqual([
     2, 0,
@@ -42,7 +29,7 @@ test('imports each revision once, with its number, variables and fingerprints', 
 })
 
 test('imports only revisions that are newer than the host’s last deploy', async () => {
-  const stacks = createStores()
+  const stacks = createStackStores()
   const { document } = exportedRevision(0, 2000)
   const local = stacks.revisions.add('swarm', { stack: 'shop', who: 'a rule', via: 'rest', document })
   expect(await importRevisions(stacks, 'swarm', [exportedRevision(7, 2001), exportedRevision(8, 2999)])).toBe(
@@ -56,7 +43,7 @@ test('imports only revisions that are newer than the host’s last deploy', asyn
 })
 
 test('completes a revision that came from a record in the swarm', async () => {
-  const stacks = createStores()
+  const stacks = createStackStores()
   const original = exportedRevision(7, 2001)
   const partial = { ...original, document: { ...original.document, withheld: { 'a.env': ['TOKEN'] } } }
   stacks.revisions.merge('swarm', 'shop', [partial, exportedRevision(8, 2002)])
