@@ -196,11 +196,28 @@ test('waits for the next task if Docker paused only because it canceled a task i
   ])
   // Docker does not update the other replicas.
   const stuck = createPoller({ rollback: true })
-  expect([stuck(running(1), paused).state, stuck(running(1), { ...paused, after: 45_000 }).state]).toEqual([
+  expect([stuck(running(1), paused).state, stuck(running(1), { ...paused, after: 50_000 }).state]).toEqual([
     'running',
     'paused',
   ])
 })
+
+test.each([
+  [60_000, 'running'],
+  [86_400_000, 'paused'],
+])(
+  '45 seconds after a canceled task with a restart delay of %i ms, the update is %s',
+  (restartDelayMs, state) => {
+    const tried = [task('x', 1, 'rejected', { error: 'Canceled: context canceled' })]
+    const message = 'update paused due to failure of task x'
+    const paused = { state: 'paused', message, tried, restartDelayMs } as const
+    const poll = createPoller({ replicas: 1 })
+    const tasks = [...tried, task('y', 1, 'ready', { desiredState: 'ready' })]
+    poll(tasks, paused)
+    expect(poll(tasks, { ...paused, after: 45_000 }).state).toBe(state)
+    expect(poll(tasks, { ...paused, after: 60_000 }).state).toBe('paused')
+  },
+)
 
 test('a rollback reports why the new version did not start, even after it completes', () => {
   const poll = createPoller()

@@ -50,7 +50,7 @@ const MIN_STABLE_AFTER_FAILURE_MS = 10_000
 const RECENT_FAILURE_MS = 10 * 60_000
 /** An unchanged service fails if a task has found no node for this long. */
 const UNSCHEDULED_AFTER_MS = 60_000
-/** How long to wait for the replacement of a task that Docker canceled. */
+/** How long to wait for the replacement of a task that Docker canceled, in addition to the restart delay. */
 const CANCELLATION_GRACE_MS = 45_000
 /**
  * A node keeps a removed network, with its name and subnet, until the network's last container has stopped. Tasks
@@ -91,6 +91,9 @@ export function isPausedByCancellation(
 ): boolean {
   return findBlamedTask(message, tasks)?.error?.endsWith('context canceled') === true
 }
+
+const isRestartTooLate = (service: ServiceSnapshot['service']): boolean =>
+  getRestartDelayMs(service) >= STALL_TIMEOUT_MS
 
 /** Tracks a service change across polls. */
 export class ServiceConvergence {
@@ -180,7 +183,8 @@ export class ServiceConvergence {
         if (isPausedByCancellation(message, snapshot.tried)) this.#canceledSince ??= snapshot.nowMs
         if (this.#canceledSince !== null && counts.settled && isAutoRollback)
           return finalStatus('rolledBack', counts, this.#causeOf(snapshot) ?? message)
-        if (snapshot.nowMs - (this.#canceledSince ?? -Infinity) < CANCELLATION_GRACE_MS)
+        const delayMs = isRestartTooLate(snapshot.service) ? 0 : getRestartDelayMs(snapshot.service)
+        if (snapshot.nowMs - (this.#canceledSince ?? -Infinity) < delayMs + CANCELLATION_GRACE_MS)
           return isAutoRollback ? runningStatus(counts, 'Rolling back') : this.#checkTasks(snapshot, counts)
         return finalStatus('paused', counts, `The ${what} is paused: ${this.#causeOf(snapshot) ?? message}`)
       }
@@ -278,10 +282,10 @@ export class ServiceConvergence {
     const perSlot = Map.groupBy(unresolvedFailures, getSlotKey)
     const maxSlotFailures = Math.max(0, ...[...perSlot.values()].map((tasks) => tasks.length))
     if (maxSlotFailures >= MAX_FAILURES_PER_SLOT) return `The service’s tasks keep failing: ${why}`
-    const isRestartTooLate = getRestartDelayMs(snapshot.service) >= STALL_TIMEOUT_MS
     const waiting = snapshot.tasks.filter(
       (task) =>
-        (task.phase === 'starting' || task.phase === 'pending') && !(isRestartTooLate && isHeldBack(task)),
+        (task.phase === 'starting' || task.phase === 'pending') &&
+        !(isRestartTooLate(snapshot.service) && isHeldBack(task)),
     )
     const isUnscheduled = (task: Task): boolean =>
       task.phase === 'pending' &&
