@@ -85,7 +85,7 @@ test('a drain offers a move, and never starts a service on its old copy', LAB, a
   await swarm.writeNewData()
   await screen.goTo('nodes/node2')
   await screen.button('Drain…').click()
-  await expect(dialog.warnings.filter({ hasText: 'shop_files' }).first()).toBeVisible(SLOW)
+  await expect(dialog.root.getByRole('row', { name: 'Has a warning shop_files' })).toBeVisible(SLOW)
   await expect(dialog.root.getByRole('combobox', { name: 'Move all to' })).toBeVisible()
   const drain = await swarm.accept('node.drain')
   expect(await swarm.findNode('shop_files')).toBe('')
