@@ -92,6 +92,7 @@ export function isPausedByCancellation(
   return findBlamedTask(message, tasks)?.error?.endsWith('context canceled') === true
 }
 
+/** True if the operation would time out before Docker starts the next task. */
 const isRestartTooLate = (service: ServiceSnapshot['service']): boolean =>
   getRestartDelayMs(service) >= STALL_TIMEOUT_MS
 
