@@ -83,6 +83,8 @@ export class DesktopApp {
     const page = app.windows()[0] ?? (await app.waitForEvent('window', { timeout: 60_000 }))
     await page.waitForURL(/^app:/)
     await page.setViewportSize({ width: 1280, height: 800 })
+    // Endless animations use a lot of CPU without a GPU. Playwright overrides Chromium's switch for reduced motion.
+    await page.emulateMedia({ reducedMotion: 'reduce' })
     if (route !== '/') await page.evaluate((hash) => (location.hash = hash), route)
     return page
   }
@@ -157,8 +159,6 @@ export class DesktopApp {
     return [
       this.session.appDir,
       ...electronFlags,
-      // Endless animations use a lot of CPU without a GPU.
-      '--force-prefers-reduced-motion',
       '--data',
       this.#options.folders.data,
       ...(this.#options.args ?? []),
