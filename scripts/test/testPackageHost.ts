@@ -17,7 +17,8 @@ export interface HostTestApp {
   giveToUser(path: string): void
 }
 
-const TIMEOUT_MS = 240_000
+/** Compressing and uploading Node.js takes minutes while other labs use the CPU. */
+const TIMEOUT_MS = 480_000
 const expect = baseExpect.configure({ timeout: TIMEOUT_MS })
 const WEBHOOK_PORT = 18_462
 

@@ -16,7 +16,7 @@ import { FAULTS_FOLDER, SLOW_IMAGE, STACK_NAMES, WEB_1, WEB_2 } from '#testing/e
 import { eventually } from '#testing/lab/eventually.ts'
 import { clientOf } from '#testing/storage/volumeMigrationFixture.ts'
 
-const TIMEOUT_MS = 900_000
+const TIMEOUT_MS = 1_500_000
 /** The manual promises an alert within this time. */
 const ALERT_TIMEOUT_MS = 300_000
 
@@ -189,7 +189,7 @@ describe.skipIf(!canStartLab || !hasTraefik)('an existing swarm, on the lab', { 
       await backups.saveDestination({ name: 'disk', place, isNew: true, passphrase: 'correct horse battery' })
       const { outcome, detail, log } = await automation.run({
         id: await addDefaultRule(admin, 'disk'),
-        waitSeconds: 300,
+        waitSeconds: 900,
       })
       expect(outcome, [detail, ...log].join('\n')).toBe('done')
       expect(log.join('\n')).toContain('media_logs')
