@@ -83,7 +83,7 @@ export class DesktopApp {
     const page = app.windows()[0] ?? (await app.waitForEvent('window', { timeout: 60_000 }))
     await page.waitForURL(/^app:/)
     await page.setViewportSize({ width: 1280, height: 800 })
-    // Endless animations use a lot of CPU without a GPU. Playwright overrides Chromium's switch for reduced motion.
+    // Endless animations use a lot of CPU without a GPU. Under Playwright, --force-prefers-reduced-motion has no effect.
     await page.emulateMedia({ reducedMotion: 'reduce' })
     if (route !== '/') await page.evaluate((hash) => (location.hash = hash), route)
     return page
