@@ -1,9 +1,12 @@
 // Fake timers that advance automatically, for tests that use real sockets. If such a test advanced the clock
 // manually, a timeout could fire before the socket's data had arrived.
 import { performance } from 'node:perf_hooks'
+import { setTimeout as realSleep } from 'node:timers/promises'
 import { onTestFinished, vi } from 'vitest'
 
 const IDLE_STEP_MS = 25
+/** Vitest finds a pending import by visiting every loaded module, which is too slow for every tick. */
+const TICKS_PER_IMPORT_CHECK = 20
 /** The clock does not skip ahead while I/O of these types is pending, even if the event loop looks idle. */
 const EXTERNAL_WORK = /^(?:Process|FSReq|FileHandle|CloseReq|GetAddrInfo|Connect)/
 
@@ -49,11 +52,11 @@ export function startFastClock(): () => Promise<void> {
 }
 
 async function tickUntilStopped(): Promise<void> {
-  while (isFastClockRunning()) {
+  for (let tick = 0; isFastClockRunning(); tick++) {
     const { idleTime } = performance.nodeTiming
-    // Pause the fake clock while Vite compiles a dynamic import. Even if there is no import, this call waits for
-    // one real timer tick, which lets pending I/O run.
-    await vi.dynamicImportSettled()
+    // Pause the fake clock while Vite compiles a dynamic import. Both calls wait for at least one real timer tick,
+    // which lets pending I/O run.
+    await (tick % TICKS_PER_IMPORT_CHECK === 0 ? vi.dynamicImportSettled() : realSleep(1))
     const isIdle =
       performance.nodeTiming.idleTime > idleTime &&
       !process.getActiveResourcesInfo().some((name) => EXTERNAL_WORK.test(name))
