@@ -5,7 +5,10 @@ import { setTimeout as realSleep } from 'node:timers/promises'
 import { onTestFinished, vi } from 'vitest'
 
 const IDLE_STEP_MS = 25
-/** Vitest finds a pending import by visiting every loaded module, which is too slow for every tick. */
+/**
+ * `vi.dynamicImportSettled` scans all loaded modules, so it is too slow to call on every tick. Between two calls,
+ * the fake clock can advance by up to half a second during an import.
+ */
 const TICKS_PER_IMPORT_CHECK = 20
 /** The clock does not skip ahead while I/O of these types is pending, even if the event loop looks idle. */
 const EXTERNAL_WORK = /^(?:Process|FSReq|FileHandle|CloseReq|GetAddrInfo|Connect)/
@@ -54,8 +57,8 @@ export function startFastClock(): () => Promise<void> {
 async function tickUntilStopped(): Promise<void> {
   for (let tick = 0; isFastClockRunning(); tick++) {
     const { idleTime } = performance.nodeTiming
-    // Pause the fake clock while Vite compiles a dynamic import. Both calls wait for at least one real timer tick,
-    // which lets pending I/O run.
+    // Wait at least one real millisecond, so that pending I/O can run. On some ticks, also wait until Vite has
+    // compiled any dynamic import, so that a slow import does not trigger the test's timeouts.
     await (tick % TICKS_PER_IMPORT_CHECK === 0 ? vi.dynamicImportSettled() : realSleep(1))
     const isIdle =
       performance.nodeTiming.idleTime > idleTime &&
